@@ -1,7 +1,6 @@
 package python
 
 import (
-	"io/fs"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -10,7 +9,7 @@ import (
 
 // blocking writes a domain's blocking client, or the base class of the hand-written one. Each method has the signature
 // and the documentation of the async one, and calls it on the background event loop.
-func (f *file) blocking(d *descriptor.Domain, templates fs.FS) error {
+func (f *file) blocking(d *descriptor.Domain) error {
 	s, base := subscription(d), f.use("..sync._connection", "Domain")
 	if s != nil {
 		f.declareBlockingSubscription(s)
@@ -29,13 +28,12 @@ func (f *file) blocking(d *descriptor.Domain, templates fs.FS) error {
 	if s != nil {
 		f.blockingSubscribeMethod(s)
 	}
-	if d.Client != nil {
-		return nil
+	if d.Client == nil {
+		c := forwardedClient(d.Name, clientName(d))
+		f.forward(c)
+		f.signatures(c.blocking, c.class, true)
 	}
-	if err := f.forward(templates, forwardedClient(d.Name, clientName(d))); err != nil || d.Name != "kv" {
-		return err
-	}
-	return f.blockingTransaction(templates)
+	return nil
 }
 
 func (f *file) blockingMethod(m *descriptor.Method) {

@@ -58,6 +58,37 @@ func (f *file) calls() error {
 	return nil
 }
 
+// commandOptions writes the table by which the driver turns a command's arguments into keyword arguments.
+func (f *file) commandOptions() error {
+	f.section()
+	f.P("def whole(value: %s) -> Any:", f.use("typing", "Any"))
+	f.P("    return int(value) if isinstance(value, str) else value")
+	f.section()
+	f.P("OPTIONS: %s[dict[str, dict[str, tuple[str, %s[[Any], Any]]]]] = {", f.use("typing", "Final"), f.use("collections.abc", "Callable"))
+	for _, t := range f.Options {
+		if t.Command == "" {
+			continue
+		}
+		f.P("    %s: {", quoted(t.Command))
+		for _, o := range options(t) {
+			value := "value"
+			switch {
+			case o.Kind.IsWhole():
+				value = "whole(value)"
+			case o.Kind.IsDuration():
+				value = "int(value) / 1000"
+			case o.Kind == descriptor.TimeOption:
+				value = f.use(".._core.method", "decode_instant") + "(int(value))"
+			}
+			f.P("        %s: (%s, lambda value: %s),", quoted(o.DriverName()), quoted(optionName(o)), value)
+		}
+		f.P("    },")
+	}
+	f.P("}")
+	f.docstring("", "For each command and argument: the option's name, and the function that decodes its value.")
+	return nil
+}
+
 // caller is the name of the function that calls a method.
 func caller(m *descriptor.Method) string {
 	return "call_" + source.Pascal(m.Domain.Name) + "_" + m.SDKName

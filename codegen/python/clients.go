@@ -55,6 +55,7 @@ func (f *file) blockingClients() error {
 	}
 	f.all(names)
 	f.accessors("connection", f.use("..sync._connection", "Connection"), blockingModule)
+	f.forward(forwardedRoot)
 	return nil
 }
 

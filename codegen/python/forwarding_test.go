@@ -35,9 +35,10 @@ class DoorClient:
 	} {
 		templates["python/src/fitzwire/"+name+".py"] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(code, "\n", "\r\n"))}
 	}
-	f := &file{imports: source.Imports{}}
-	if err := f.forward(templates, forwardedClient("door", "DoorClient")); err != nil {
-		t.Fatal(err)
+	f := &file{imports: source.Imports{}, templates: templates}
+	f.forward(forwardedClient("door", "DoorClient"))
+	if f.err != nil {
+		t.Fatal(f.err)
 	}
 	got := strings.Join(regexp.MustCompile(`(from \.|def |return ).*`).FindAllString(string(f.content()), -1), "\n")
 	const want = `from .._door.entry import Entry

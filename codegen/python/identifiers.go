@@ -72,13 +72,15 @@ func methodConstant(m *descriptor.Method) string {
 }
 
 // sharedModules are the generated modules that belong to no domain.
-var sharedModules = strings.Fields("blocking bounds calls clients defaults errors messages methods names registry routes telemetry")
+var sharedModules = strings.Fields(`arguments blocking blocking_handles bounds calls clients defaults errors messages methods
+	names registry routes telemetry typed_handles typed_keywords`)
 
 // module is the module with the records and operations of a domain.
 func module(d *descriptor.Domain) string {
 	return escape(d.Name, func(name string) bool {
 		return slices.Contains(reserved, name) || slices.Contains(sharedModules, name) ||
-			strings.HasSuffix(name, "_methods") || strings.HasSuffix(name, "_blocking")
+			strings.HasSuffix(name, "_methods") || strings.HasSuffix(name, "_blocking") ||
+			strings.HasSuffix(name, "_options") || strings.HasSuffix(name, "_signatures")
 	})
 }
 

@@ -46,7 +46,7 @@ func (f *file) names() error {
 	f.literal("ConditionCode", "Code of what the SDK finds by itself.", conditions)
 	f.P("")
 	f.P("ErrorCode: TypeAlias = RefusalCode | ConditionCode")
-	f.literal("Retry", "When a failed operation may be tried again.", different(retries))
+	f.literal("Retry", "When a failed operation may be retried.", different(retries))
 	f.literal("Outcome", "What a failed operation did; empty where there was none.", different(outcomes))
 	return nil
 }

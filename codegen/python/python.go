@@ -3,6 +3,7 @@
 package python
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -31,9 +32,9 @@ func Print(p *descriptor.Protocol, templates fs.FS) ([]output.File, error) {
 	var files []output.File
 	var failed error
 	add := func(name, doc string, print func(*file) error) {
-		f := &file{Protocol: p, name: name, doc: doc, imports: source.Imports{}}
-		if err := print(f); err != nil && failed == nil {
-			failed = err
+		f := &file{Protocol: p, name: name, doc: doc, imports: source.Imports{}, templates: templates}
+		if err := print(f); failed == nil {
+			failed = cmp.Or(err, f.err)
 		}
 		files = append(files, output.File{Path: Package.GenDir + "/" + name + ".py", Origin: output.FromPrinter, Source: "python", Content: f.content()})
 	}
@@ -50,8 +51,20 @@ func Print(p *descriptor.Protocol, templates fs.FS) ([]output.File, error) {
 			continue // a domain without routes, such as commit, has no client of its own
 		}
 		add(methodsModule(d), "The generated methods of "+d.Name+".", func(f *file) error { return f.methods(d) })
-		add(blockingModule(d), "The generated blocking methods of "+d.Name+".", func(f *file) error { return f.blocking(d, templates) })
+		add(blockingModule(d), "The generated blocking methods of "+d.Name+".", func(f *file) error { return f.blocking(d) })
 	}
+	for _, t := range p.Options {
+		if slices.Contains(generatedOptions, t.Name) {
+			add(t.Name, "The keyword arguments of hand-written methods.", func(f *file) error { return f.optionsModule(t) })
+		}
+	}
+	for _, c := range signedClasses {
+		add(c.name+"_signatures", "The public signatures of hand-written methods.", func(f *file) error { return f.signedClass(c) })
+	}
+	add("blocking_handles", "The generated methods of the blocking handles.", (*file).blockingHandles)
+	add("typed_handles", "The generated methods of the blocking typed handles.", (*file).typedHandles)
+	add("typed_keywords", "The options of the untyped methods, which typed handles pass on.", (*file).typedKeywords)
+	add("arguments", "The options of hand-written methods as arguments of the driver's commands.", (*file).commandOptions)
 	add("methods", "The public types of all generated methods.", (*file).exports)
 	add("clients", "The generated clients of domains.", (*file).clients)
 	add("blocking", "The generated blocking clients of domains.", (*file).blockingClients)
@@ -70,7 +83,14 @@ type file struct {
 	name    string
 	doc     string
 	imports source.Imports
+
+	templates fs.FS    // the hand-written source of all SDKs
+	typeVars  []string // the type variables that the module declares after its imports
+	err       error    // why the module cannot be generated
 }
+
+// wholeModule is the name that makes use write "import module".
+const wholeModule = ""
 
 // use imports a name from a module and returns the name. Modules beside the file begin with one dot, plain source with two.
 func (f *file) use(module, name string) string {
@@ -97,10 +117,18 @@ func (f *file) content() []byte {
 		}
 		names := slices.Sorted(maps.Keys(f.imports[module]))
 		line := fmt.Sprintf("from %s import %s", module, strings.Join(names, ", "))
-		if len(line) > source.Width {
+		if names[0] == wholeModule {
+			line = "import " + module
+		} else if len(line) > source.Width {
 			line = fmt.Sprintf("from %s import (\n    %s,\n)", module, strings.Join(names, ",\n    "))
 		}
 		head.P("%s", line)
+	}
+	for i, name := range f.typeVars {
+		if i == 0 {
+			head.P("")
+		}
+		head.P("%s = TypeVar(%s)", name, quoted(name))
 	}
 	return []byte(head.String() + f.String())
 }
@@ -124,10 +152,7 @@ func byOrigin(a, b string) int {
 
 // docstring writes a text behind a declaration. No text of the specification ends it.
 func (f *file) docstring(indent string, paragraphs ...string) {
-	for i, p := range paragraphs {
-		paragraphs[i] = strings.ReplaceAll(escaped(strings.Join(strings.Fields(p), " ")), `"""`, `""\"`)
-	}
-	lines := source.Wrap(len(indent)+len(`"""`), paragraphs...)
+	lines := docLines(len(indent)+len(`"""`), paragraphs)
 	text := strings.Join(lines, "\n"+indent)
 	if strings.HasSuffix(text, `"`) {
 		text += " "
@@ -136,6 +161,14 @@ func (f *file) docstring(indent string, paragraphs ...string) {
 		text += "\n" + indent
 	}
 	f.P(`%s"""%s"""`, indent, text)
+}
+
+// docLines escapes and wraps the paragraphs of a docstring that is indented by a number of columns.
+func docLines(indent int, paragraphs []string) []string {
+	for i, p := range paragraphs {
+		paragraphs[i] = strings.ReplaceAll(escaped(oneLine(p)), `"""`, `""\"`)
+	}
+	return source.Wrap(indent, paragraphs...)
 }
 
 // quoted is a text as a string.

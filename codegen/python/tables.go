@@ -181,7 +181,7 @@ func (f *file) refusals() {
 	f.docstring("", "The first byte of a coded envelope.")
 	f.section()
 	f.P("def decode_refusal(value: bytes) -> %s | None:", f.use(".._base.codec", "Refusal"))
-	f.docstring("    ", "Reads a refusal in any of its forms (E-02). None when the value is none.")
+	f.docstring("    ", "Decodes an error response in any of its forms. It returns None if the value is not one.")
 	f.P("    return %s(value, [%s], %s)", f.use(".._base.codec", "read_refusal"), strings.Join(forms, ", "), f.bound(f.Envelopes[0].Find("message").Bound))
 }
 

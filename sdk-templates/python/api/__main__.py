@@ -12,6 +12,7 @@ from typing import Any, Literal, Union, get_args, get_origin
 
 import adapters
 from adapters import Lines
+from documentation import cited_rules
 
 sys.path.insert(0, sys.argv[1])
 sdk = import_module("fitzwire")
@@ -118,14 +119,18 @@ def lines() -> Lines:
             yield from values("constant", name, value)
     for field in dataclasses.fields(sdk.connect):
         yield from values("default", f"Options.{field.name}", field.default)
-    for name, value in load("._lease.observer").Settings({}).__dict__.items():
-        if name in sdk.ObserveOptions.__annotations__:
-            yield from values("default", f"ObserveOptions.{name}", value)
+    observing = load("._gen.observe_options").CheckedObserveOptions({})
+    for name in observing.__slots__:
+        yield from values("default", f"ObserveOptions.{name}", getattr(observing, name))
     errors = load("._gen.errors")
     for number, one in [*errors.REFUSALS.items(), *((0, one) for one in errors.CONDITIONS.values())]:
         yield "error", one.code, f"{number} {one.type.__name__} {one.retry} {one.outcome}"
     yield from adapters.lines(sys.argv[1])
 
+
+public = [sdk, *(load(f".{name}") for name in MODULES)]
+if cited := cited_rules(public, [module for name, module in sys.modules.items() if name.startswith("fitzwire.")]):
+    sys.exit("public documentation must cite no rule ids:\n" + "\n".join(cited))
 
 for line in lines():
     print(*line, sep="\t")

@@ -23,6 +23,7 @@ from fitzwire import (
     StreamReader,
     StreamWriter,
 )
+from fitzwire._gen.arguments import OPTIONS
 
 if TYPE_CHECKING:
     from driver import Driver
@@ -95,6 +96,14 @@ class Call:
     def emit(self, ev: str, fields: Result) -> None:
         """Writes an event of the handle that it makes."""
         self.driver.emit(self.name, ev, fields)
+
+    def options(self, command: str) -> Result:
+        """Returns the options that the specification declares for a command, as keyword arguments of the SDK."""
+        return {
+            name: decode(value)
+            for argument, (name, decode) in OPTIONS[command].items()
+            if (value := self.args.get(argument)) is not None
+        }
 
     def given(self, *names: str, **renamed: str) -> Result:
         """Returns arguments as those of the SDK, without those that were not given. Times are in seconds there."""

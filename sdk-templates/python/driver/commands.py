@@ -42,6 +42,7 @@ from fitzwire import (
     Subscription,
     connect,
 )
+from fitzwire._gen.arguments import OPTIONS
 from fitzwire.testing import SPEC_VERSION, SUBSCRIPTIONS, call_named, parse_queue_entry
 
 Command: TypeAlias = Callable[[Call], Coroutine[Any, Any, Result | None]]
@@ -64,20 +65,15 @@ HELLO: Result = {
 
 ARGUMENTS = set(
     """
-    url mode route selector cursor_of dir bytes fail token_file ca_file server_name client_cert client_key
-    owner_id token tokens seed wait_for_broker manual_renew heed paused include_renewals id n in_flight queue
-    status_events page_size buffer change_buffer max_items queue_bytes max_frame reconcile_jitter
-    connect_timeout_ms request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms
-    reconcile_max_ms wall_shift_ms to_ms method values timeout_ms concurrency request crash
-    read_only buffered key start end prefix reverse delay_ms count reservation_ms message stuck prefetch reason
-    no_echo
-    offset entries follow from types except_types type_prefix cron single undecodable whole_queue
-    if_version version from_end since_ms data_id fail_on_removed skip_removed cursor parts lease fence
-    body_max transfers source hold zeros discard download attachment attachments level full max_messages max_bytes
-    number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events options text
-    keys order window opentelemetry name allow_failure
+    url mode route selector cursor_of dir bytes fail token_file ca_file server_name client_cert client_key owner_id
+    token tokens seed wait_for_broker manual_renew heed paused id n in_flight queue status_events page_size buffer
+    queue_bytes max_frame connect_timeout_ms request_timeout_ms close_timeout_ms ttl_ms wait_ms wall_shift_ms to_ms
+    method values timeout_ms request crash read_only buffered key start end prefix reverse delay_ms count
+    reservation_ms message stuck reason offset entries follow cron single if_version version cursor parts lease
+    fence body_max transfers source hold zeros discard download attachment level number naive jump service_name
+    headers events options text keys opentelemetry name allow_failure
     """.split()
-)
+).union(*OPTIONS.values())
 """The arguments of all commands."""
 
 SUBSCRIPTION_AHEAD = 1 << 12
@@ -424,7 +420,7 @@ async def list_collect(call: Call) -> Result:
 
 @command("sub.open")
 async def sub_open(call: Call) -> None:
-    changes = await call.client.lease.subscribe(call.args.get("selector") or "", **call.given("buffer"))
+    changes = await call.client.lease.subscribe(call.args.get("selector") or "", **call.options("sub.open"))
     keep_subscription(call, changes, lease_change)
 
 
@@ -467,7 +463,7 @@ async def notice_flush(call: Call) -> Result:
 
 @command("notice.subscribe")
 async def notice_subscribe(call: Call) -> None:
-    notices = await call.client.notice.subscribe(call.args.get("selector") or "", **call.given("buffer", "no_echo"))
+    notices = await call.client.notice.subscribe(call.args.get("selector") or "", **call.options("sub.open"))
     keep_subscription(call, notices, notice_event)
 
 
@@ -543,7 +539,7 @@ async def rpc_serve(call: Call) -> None:
         end_as_asked(args)
         return body_of(args)
 
-    options = call.given("concurrency", "attachments")
+    options = call.options("rpc.serve")
     worker = await call.client.rpc.serve(call.args.get("selector") or "", handle, **options)
     call.keep(Handle(worker=worker, handlers=handlers))
 
@@ -588,11 +584,7 @@ async def rpc_close(call: Call) -> None:
 
 @command("obs.open")
 async def obs_open(call: Call) -> None:
-    options = call.given(
-        *("expected_ttl_ms", "reconcile_min_ms", "reconcile_max_ms", "reconcile_jitter", "page_size", "change_buffer"),
-        *("include_renewals", "max_items"),
-    )
-    observer = call.client.lease.observe(call.args.get("selector") or "", **options)
+    observer = call.client.lease.observe(call.args.get("selector") or "", **call.options("obs.open"))
     call.keep(Handle(observer=observer))
 
     def write(status: Any) -> None:

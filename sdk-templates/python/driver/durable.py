@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import dataclasses
 from collections.abc import AsyncIterator, Awaitable, Callable
-from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import Any
 
@@ -38,13 +37,6 @@ def integers(args: Result, *names: str) -> Result:
 
 def stream_entry(args: Result) -> StreamEntry:
     return StreamEntry(body_of(args), binary(args, "metadata"), args.get("type") or "", args.get("headers") or {})
-
-
-def since_of(args: Result) -> Result:
-    """Returns the option since, if it is given."""
-    if args.get("since_ms") is None:
-        return {}
-    return {"since": datetime.fromtimestamp(0, UTC) + timedelta(milliseconds=int(args["since_ms"]))}
 
 
 def read_at_once(call: Call, items: AsyncIterator[Any], write: Callable[[Any], Result]) -> Handle:
@@ -232,9 +224,7 @@ def message_of(call: Call) -> QueueMessage:
 
 @command("queue.receive")
 async def queue_receive(call: Call) -> Result:
-    messages = await call.client.queue.receive(
-        **call.given("selector", "count", "wait_ms", "reservation_ms", "attachments")
-    )
+    messages = await call.client.queue.receive(**call.given("selector"), **call.options("queue.receive"))
     return {"items": [keep_message(call, message) for message in messages]}
 
 
@@ -260,8 +250,7 @@ async def queue_complete(call: Call) -> None:
 
 @command("queue.retry")
 async def queue_retry(call: Call) -> None:
-    undecodable = bool(call.args.get("undecodable"))
-    await message_of(call).retry(call.args.get("reason") or "", undecodable=undecodable, **call.given("delay_ms"))
+    await message_of(call).retry(call.args.get("reason") or "", **call.options("queue.retry"))
 
 
 @command("queue.reject")
@@ -276,8 +265,7 @@ async def queue_snooze(call: Call) -> None:
 
 @command("queue.pause")
 async def queue_pause(call: Call) -> None:
-    whole_queue = bool(call.args.get("whole_queue"))
-    await message_of(call).pause(int(call.args.get("delay_ms") or 0) / 1000, whole_queue=whole_queue)
+    await message_of(call).pause(int(call.args.get("delay_ms") or 0) / 1000, **call.options("queue.pause"))
 
 
 @command("queue.subscribe")
@@ -288,8 +276,7 @@ async def queue_subscribe(call: Call) -> None:
 
 @command("queue.consume")
 async def queue_consume(call: Call) -> None:
-    options = call.given("selector", "concurrency", "reservation_ms", "prefetch", "timeout_ms", "attachments")
-    options |= call.given("complete_on_return", "stop_when_stuck")
+    options = call.given("selector") | call.options("queue.consume")
     await keep_consumer(call, partial(call.client.queue.consume, **options))
 
 
@@ -379,17 +366,14 @@ def stream_record(record: StreamRecord) -> Result:
 @command("stream.read")
 async def stream_read(call: Call) -> None:
     read = call.client.stream.follow if call.args.get("follow") else call.client.stream.read
-    options = call.given("selector", "types", "except_types", "type_prefix", "page_size", "from_end", "fail_on_removed")
-    options |= call.given("cursor", "skip_removed") | integers(call.args, "data_id") | since_of(call.args)
-    reader = read(from_=int(call.args.get("from") or 0), **options)
+    reader = read(**call.given("selector"), **call.options("stream.read"))
     read_at_once(call, aiter(reader), lambda record: stream_record(record) | {"cursor": record.cursor}).reader = reader
 
 
 @command("stream.consume")
 async def stream_consume(call: Call) -> None:
-    options = call.given("selector", "queue", "order", "start", "types", "except_types", "type_prefix")
-    options |= call.given("concurrency", "reservation_ms", "timeout_ms") | integers(call.args, "window")
-    await keep_consumer(call, partial(call.client.stream.consume, **options, **since_of(call.args)))
+    options = call.given("selector", "queue") | call.options("stream.consume")
+    await keep_consumer(call, partial(call.client.stream.consume, **options))
 
 
 @command("stream.position")

@@ -6,7 +6,7 @@ import dataclasses
 
 from call import Call, Handle, Result
 from commands import body_of, command, entry_of, handler_of
-from durable import binary, integers
+from durable import binary
 from payloads import Source, attached, attaching
 
 
@@ -53,7 +53,7 @@ async def client_sync(call: Call) -> None:
 
 @command("outbox.open")
 async def outbox_open(call: Call) -> None:
-    options = call.given("route", "full", "level", "in_doubt") | integers(call.args, "max_messages", "max_bytes")
+    options = call.given("route") | call.options("outbox.open")
     call.keep(Handle(outbox=call.client.queue.outbox(**options)))
 
 

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-import inspect
 import threading
 from dataclasses import dataclass
-from typing import Any, get_type_hints
+from typing import Any
 
 import pytest
 from faults import faulty
@@ -18,7 +17,6 @@ from fitzwire import Commit, ConfigError, FitzError, PayloadError, QueueEntry, Q
 from fitzwire._gen.defaults import STREAM_CONSUMER_CHECK_INTERVAL
 from fitzwire._gen.stream import STREAM_CONSUMER_INFO
 from fitzwire.testing import settle
-from fitzwire.typed import _options
 from fitzwire.typed import sync as blocking
 
 BAD = b'{"item":"tea","quantity":"two"}'
@@ -224,30 +222,6 @@ def test_the_blocking_handles_of_the_other_domains(broker: dict[str, str]) -> No
         billing = blocking.Call(client, route("rpc"), Order, Receipt)
         with billing.serve(lambda order, _: receipt_for(order)):
             assert billing.call(tea) == Receipt("tea")
-
-
-@pytest.mark.parametrize(
-    ("options", "method"),
-    [
-        (_options.Send, fitzwire.QueueClient.send),
-        (_options.Send, fitzwire.QueueClient.submit),
-        (_options.SendMany, fitzwire.QueueClient.send_many),
-        (_options.Consume, fitzwire.QueueClient.consume),
-        (_options.Append, fitzwire.StreamClient.append),
-        (_options.Read, fitzwire.StreamClient.read),
-        (_options.Read, fitzwire.StreamClient.follow),
-        (_options.ConsumeStream, fitzwire.StreamClient.consume),
-        (_options.Set, fitzwire.KvClient.set),
-        (_options.Delete, fitzwire.KvClient.delete),
-        (_options.Scan, fitzwire.KvClient.scan),
-        (_options.Subscribe, fitzwire.NoticeClient.subscribe),
-        (_options.Call, fitzwire.RpcClient.call),
-        (_options.Serve, fitzwire.RpcClient.serve),
-    ],
-)
-def test_a_handle_declares_every_option_of_the_untyped_method(options: type, method: Any) -> None:
-    parameters = inspect.signature(method).parameters.values()
-    assert set(get_type_hints(options)) == {one.name for one in parameters if one.kind == one.KEYWORD_ONLY}
 
 
 @pytest.mark.asyncio

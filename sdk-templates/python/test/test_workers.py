@@ -20,7 +20,7 @@ from fitzwire._gen.session import SESSION_METADATA
 from fitzwire._queue.message import reservations
 from fitzwire._queue.receive import release
 from fitzwire._signals import SLOW_DRAIN
-from fitzwire.sync._queue import threaded
+from fitzwire.sync._consumer import threaded
 from fitzwire.testing import settle
 
 pytestmark = pytest.mark.asyncio

@@ -32,6 +32,7 @@ from ._gen.names import (
     StaleReason,
     SubscriptionLostReason,
 )
+from ._gen.observe_options import ObserveOptions
 from ._gen.telemetry import Attribute, Metric
 from ._kv.client import KvClient
 from ._kv.entry import KvEntry
@@ -48,7 +49,6 @@ from ._lease.observer import (
     Fresh,
     InventoryChange,
     InventoryObserver,
-    ObserveOptions,
     ObserverStatus,
     Removed,
     Reset,
@@ -61,12 +61,14 @@ from ._notice.publisher import NoticeRefusal
 from ._queue.client import QueueClient
 from ._queue.consumer import QueueConsumer, QueueHandler
 from ._queue.message import QueueMessage
-from ._queue.outbox import Outbox, OutboxCounts, OutboxFull, OutboxInDoubt
+from ._queue.outbox import Outbox, OutboxCounts
+from ._queue.outbox_words import OutboxFull, OutboxInDoubt
 from ._queue.scope.errors import FinalError, StepFailed
 from ._queue.scope.flow import Flow
 from ._queue.scope.values import FlowSignal
-from ._rpc.client import RpcClient, RpcWorker
+from ._rpc.client import RpcClient
 from ._rpc.invocation import RpcHandler, RpcRequest
+from ._rpc.worker import RpcWorker
 from ._schedule.client import ScheduleClient
 from ._stream.client import StreamClient, StreamInfo, StreamWriter
 from ._stream.reader import StreamReader, StreamRecord

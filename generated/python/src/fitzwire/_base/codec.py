@@ -38,7 +38,7 @@ class CodecError(ValueError):
     """What is wrong with bytes, or with a value that cannot be written."""
 
     offset: int
-    """Where the mistake is in the value, in bytes (D-10)."""
+    """The offset of the malformed part in the value, in bytes."""
 
     def __init__(self, problem: str, offset: int) -> None:
         super().__init__(f"{problem} at byte {offset}")
@@ -427,7 +427,7 @@ class Codec(Generic[T]):
     write: Callable[[Writer, T], None]
     read: Callable[[Reader], T]
     open: bool = False
-    """Bytes behind the last field are ignored; otherwise they are a mistake."""
+    """Bytes after the last field are ignored. Otherwise they are an error."""
 
     def encode(self, value: T) -> bytes:
         w = Writer()
@@ -459,10 +459,10 @@ def fit_text(text: str, limit: int) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Refusal:
-    """A refusal by the broker."""
+    """An error response of the broker."""
 
     code: int | None
-    """None for the form without a code (E-05)."""
+    """It is None if the response has no code."""
     message: str
     """Text for people."""
 
@@ -504,7 +504,7 @@ def encode_record(type: int, value: bytes) -> bytes:
 
 
 def split_records(message: bytes, most: int) -> list[Record]:
-    """Splits a transport message into its 1 to `most` records. All are checked before any is returned (W-03)."""
+    """Splits a transport message into its 1 to `most` records. All are checked before any is returned."""
     records: list[Record] = []
     at = 0
     while at < len(message) or not records:

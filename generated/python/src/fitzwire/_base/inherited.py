@@ -17,6 +17,8 @@ def list_inherited(kind: type, base: type) -> None:
 
 
 def listing_inherited(kind: type[T]) -> type[T]:
-    """Applies `list_inherited` to a domain's client, whose base has the generated methods."""
-    list_inherited(kind, kind.__bases__[0])
+    """Applies `list_inherited` to the base classes that have the generated methods."""
+    for base in kind.__mro__[1:]:
+        if "._gen." in base.__module__:
+            list_inherited(kind, base)
     return kind

@@ -185,7 +185,7 @@ class Commit:
         after: The indexes of earlier sends, counting all parts from 0. The job is delivered once those have completed,
         and reads their results as its step "after".
         parent: Makes the job a child, from `Flow.send`. Sends with the same parent form one step.
-        allow_failure: Counts dead and cancelled jobs of either step as ended. By default the waiting job dies too.
+        allow_failure: Counts dead and cancelled jobs of either step as ended. By default the waiting job fails too.
         """
         with self._adding(route):
             check(QUEUE_ENQUEUE, route)

@@ -8,7 +8,7 @@ import asyncio
 from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Final, Generic, Literal, Self, TypeAlias, TypeVar
+from typing import Any, Generic, Literal, Self, TypeAlias, TypeVar
 
 from .._base.channel import Channel
 from .._base.clock import sleep
@@ -17,20 +17,17 @@ from .._base.failures import is_unsent, subscription_lost
 from .._base.operation import Feed, Message
 from .._base.pattern import Grammar, parse_route
 from .._base.telemetry import FitzEvent
-from .._gen.defaults import GAP_BACKOFF, GAP_BACKOFF_RESET, SUBSCRIPTION_BUFFER
+from .._gen.defaults import GAP_BACKOFF, GAP_BACKOFF_RESET
 from .._gen.errors import Unauthorized
 from .._gen.names import SubscriptionLostReason
+from .._gen.subscribe_options import CheckedSubscribeOptions
 from .engine import Engine
-from .options import check_number
 from .registration import Source, Watcher
 from .session import Session, check
 
 T = TypeVar("T")
 S = TypeVar("S")
 P = TypeVar("P")
-
-BUFFER_MAX: Final = 1 << 16
-"""Largest buffer of a subscription."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -58,7 +55,7 @@ class Notice:
 
 @dataclass(frozen=True, slots=True)
 class NoticeGap:
-    """The place where notices are or may be missing (N-14)."""
+    """The point in a subscription where notices are or may be missing."""
 
     reason: SubscriptionLostReason
     lost: int
@@ -71,7 +68,7 @@ NoticeEvent: TypeAlias = Notice | NoticeGap
 
 
 async def subscribe(
-    engine: Engine, source: Source[NoticeEvent], pattern: str, buffer: int = SUBSCRIPTION_BUFFER
+    engine: Engine, source: Source[NoticeEvent], pattern: str, buffer: int | None = None
 ) -> NoticeSubscription:
     return await subscribe_as(NoticeSubscription, engine, source, pattern, buffer)
 
@@ -81,13 +78,12 @@ async def subscribe_as(
     engine: Engine,
     source: Source[T | NoticeGap],
     pattern: str,
-    buffer: int,
+    buffer: int | None,
 ) -> S:
     """Is `subscribe` for any kind of RestoredSubscription."""
     with engine.operating(source.feed.subscribe, pattern):
         check(source.feed.subscribe, pattern)
-        check_number("buffer", buffer, 1, BUFFER_MAX)
-        keeper = Keeper[T](engine, source, pattern, buffer)
+        keeper = Keeper[T](engine, source, pattern, CheckedSubscribeOptions({"buffer": buffer}).buffer)
         while True:
             try:
                 await keeper.register(await engine.ready())
@@ -137,8 +133,8 @@ class NoticeSubscription(RestoredSubscription[Notice]):
 
     The hints of KV and of queues and the occurrences of schedules come as notices, too.
 
-    Behind its last item it raises SubscriptionLost when the client was closed, or the refusal that keeps it from coming
-    back. It ends when it is closed or when the program has no reference to it any more.
+    After its last item it raises SubscriptionLost if the client was closed, or the broker's error if it cannot be
+    restored. It ends when it is closed or when the program has no reference to it any more.
     """
 
     # These two keep their released signatures.

@@ -218,7 +218,7 @@ class Tenure(ABC, Generic[E]):
 
 
 class TenureHandle(ABC, Generic[E]):
-    """The members that `Lease` and `HeldKey` share. They look at the clock before they answer."""
+    """The members that `Lease` and `HeldKey` share. They check for an expiry before they return."""
 
     def __init__(self, tenure: Tenure[E], on_lost: OnLost) -> None:
         self._tenure = tenure

@@ -25,12 +25,12 @@ APPEND: Final = replace(wire.STREAM_APPEND_BATCH, name=wire.STREAM_APPEND.name)
 
 @dataclass(frozen=True, slots=True)
 class StreamEntry:
-    """A record that is to be appended. A text is stored as UTF-8."""
+    """A record that is to be appended. A string is stored as UTF-8."""
 
     body: Data
     metadata: Data = b""
     type: str = ""
-    """What the filter of a read or a consumer looks at."""
+    """The record's type, by which readers and consumers can filter."""
     headers: Mapping[str, str] = field(default_factory=dict[str, str], hash=False)
     """Strings that readers and consumers get with the record: at most 24 (stream_headers_max), and 3 KiB in all."""
 

@@ -3,7 +3,13 @@
 
 from __future__ import annotations
 
+from .._commit.client import Commit
+from .._core.engine import ConnStatus
+from .._durable.levels import Level
+from .._transfer.attachment import Attachment, Content
 from ..sync._connection import Connection
+from ..sync._items import Items
+from .._client import ClientStats
 
 __all__: list[str] = [
 ]
@@ -14,3 +20,46 @@ class GeneratedDomains:
 
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
+
+    @property
+    def status(self) -> ConnStatus:
+        """The current state.
+        It is the blocking form of `fitzwire.Client.status`.
+        """
+        return self._connection.get(lambda _client: _client.status)
+
+    def status_changes(self) -> Items[ConnStatus]:
+        """Yields the current state and then every change, until the client is closed.
+        It is the blocking form of `fitzwire.Client.status_changes`.
+        """
+        return self._connection.items(lambda _client: _client.status_changes())
+
+    def stats(self) -> ClientStats:
+        """Returns the counts of the client's requests, leases and subscriptions.
+        It is the blocking form of `fitzwire.Client.stats`.
+        """
+        return self._connection.get(lambda _client: _client.stats())
+
+    def commit(self, commit: Commit) -> list[int]:
+        """Stores all parts of a commit or none, and returns one result for each part once they are durable.
+        It is the blocking form of `fitzwire.Client.commit`.
+        """
+        return self._connection.run(lambda _client: _client.commit(commit))
+
+    def upload(self, route: str, source: Content) -> Attachment:
+        """Stores a payload of any size for a route of a queue, keyspace or stream, and returns it as an attachment.
+        It is the blocking form of `fitzwire.Client.upload`.
+        """
+        return self._connection.run(lambda _client: _client.upload(route, source))
+
+    def download(self, attachment: Attachment) -> Items[bytes]:
+        """Yields the content of an attachment in blocks. The loop ends only after the whole payload, or raises.
+        It is the blocking form of `fitzwire.Client.download`.
+        """
+        return self._connection.items(lambda _client: _client.download(attachment))
+
+    def sync(self, level: Level) -> None:
+        """Waits until every write that has succeeded so far, including buffered ones, has reached a level.
+        It is the blocking form of `fitzwire.Client.sync`.
+        """
+        return self._connection.run(lambda _client: _client.sync(level))

@@ -9,12 +9,12 @@ from datetime import timedelta
 from .._base.clock import Seconds
 from .._core.window import Data
 from .._kv.entry import KvEntry
-from .._kv.transaction import KvPair, KvTransaction
+from .._kv.transaction import KvPair
 from .._kv.watch import KvChange
 from .._transfer.attachment import Attachment
-from ..sync._connection import Domain, Handle
+from ..sync._connection import Domain
 from ..sync._items import Items
-from ..sync._notice import NoticeSubscription
+from ..sync._subscription import NoticeSubscription
 from .defaults import SUBSCRIPTION_BUFFER
 
 
@@ -89,7 +89,7 @@ class BlockingKvMethods(Domain):
         return self._connection.run(lambda _client: _client.kv.delete_if(route, key, version, buffered=buffered))
 
     def scan(self, route: str, *, prefix: Data | None = None, start: Data | None = None, end: Data | None = None, reverse: bool | None = False, page_size: int | None = None) -> Items[KvPair]:
-        """Is `KvTransaction.scan` in a view of its own: what others write meanwhile is not seen.
+        """Yields pairs like `KvTransaction.scan`, in a view of its own that does not see later writes.
         It is the blocking form of `fitzwire.KvClient.scan`.
         """
         return self._connection.items(lambda _client: _client.kv.scan(route, prefix=prefix, start=start, end=end, reverse=reverse, page_size=page_size))
@@ -105,67 +105,3 @@ class BlockingKvMethods(Domain):
         It is the blocking form of `fitzwire.KvClient.watch_prefix`.
         """
         return self._connection.items(lambda _client: _client.kv.watch_prefix(route, prefix))
-
-
-class BlockingKvTransaction(Handle[KvTransaction]):
-    """The generated methods of the blocking transaction."""
-
-    def get(self, key: Data) -> bytes | None:
-        """Returns the value of a key, None when it is absent.
-        It is the blocking form of `fitzwire.KvTransaction.get`.
-        """
-        return self._loop.run(lambda: self._inner.get(key))
-
-    def attachment(self, key: Data) -> Attachment | None:
-        """Returns the attachment of a key, or None if it is absent or has none. It fetches no large value.
-        It is the blocking form of `fitzwire.KvTransaction.attachment`.
-        """
-        return self._loop.run(lambda: self._inner.attachment(key))
-
-    def put(self, key: Data, value: Data) -> None:
-        """Sets the value of a key.
-        It is the blocking form of `fitzwire.KvTransaction.put`.
-        """
-        return self._loop.run(lambda: self._inner.put(key, value))
-
-    def put_attachment(self, key: Data, value: Data, attachment: Attachment) -> None:
-        """Is `put` with a payload from `Client.upload`.
-        It is the blocking form of `fitzwire.KvTransaction.put_attachment`.
-        """
-        return self._loop.run(lambda: self._inner.put_attachment(key, value, attachment))
-
-    def put_with_ttl(self, key: Data, value: Data, ttl: Seconds | timedelta) -> None:
-        """Is `put` for a key that expires ttl after the commit. It is rounded up to milliseconds, and zero is none.
-        It is the blocking form of `fitzwire.KvTransaction.put_with_ttl`.
-        """
-        return self._loop.run(lambda: self._inner.put_with_ttl(key, value, ttl))
-
-    def insert(self, key: Data, value: Data) -> None:
-        """Sets the value of a key that is absent. Otherwise it raises `kv.key_exists`, and the transaction goes on.
-        It is the blocking form of `fitzwire.KvTransaction.insert`.
-        """
-        return self._loop.run(lambda: self._inner.insert(key, value))
-
-    def insert_with_ttl(self, key: Data, value: Data, ttl: Seconds | timedelta) -> None:
-        """Is `insert` with the time to live of `put_with_ttl`.
-        It is the blocking form of `fitzwire.KvTransaction.insert_with_ttl`.
-        """
-        return self._loop.run(lambda: self._inner.insert_with_ttl(key, value, ttl))
-
-    def delete(self, key: Data) -> None:
-        """Removes a key, if it is present.
-        It is the blocking form of `fitzwire.KvTransaction.delete`.
-        """
-        return self._loop.run(lambda: self._inner.delete(key))
-
-    def delete_range(self, start: Data, end: Data) -> None:
-        """Removes the keys with start <= key < end. The broker refuses a start that is not below the end.
-        It is the blocking form of `fitzwire.KvTransaction.delete_range`.
-        """
-        return self._loop.run(lambda: self._inner.delete_range(start, end))
-
-    def scan(self, *, prefix: Data | None = None, start: Data | None = None, end: Data | None = None, reverse: bool | None = False, page_size: int | None = None) -> Items[KvPair]:
-        """Yields the pairs with the prefix and start <= key < end, in ascending order or in reverse.
-        It is the blocking form of `fitzwire.KvTransaction.scan`.
-        """
-        return Items(self._loop, self._inner.scan(prefix=prefix, start=start, end=end, reverse=reverse, page_size=page_size))

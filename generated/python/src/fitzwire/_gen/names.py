@@ -355,7 +355,7 @@ Retry: TypeAlias = Literal[
     "reauth",
     "reconnect",
 ]
-"""When a failed operation may be tried again."""
+"""When a failed operation may be retried."""
 
 Outcome: TypeAlias = Literal[
     "",

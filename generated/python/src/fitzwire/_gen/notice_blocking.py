@@ -6,6 +6,8 @@ from __future__ import annotations
 from .._core.window import Data
 from .._notice.publisher import NoticeRefusal
 from ..sync._connection import Domain
+from ..sync._subscription import NoticeSubscription
+from .defaults import SUBSCRIPTION_BUFFER
 
 
 class BlockingNoticeMethods(Domain):
@@ -18,7 +20,13 @@ class BlockingNoticeMethods(Domain):
         return self._connection.run(lambda _client: _client.notice.publish(route, body))
 
     def flush(self) -> list[NoticeRefusal]:
-        """Waits until the broker has taken or refused every notice that was published before.
+        """Waits until the broker has accepted or rejected every notice that was published before.
         It is the blocking form of `fitzwire.NoticeClient.flush`.
         """
         return self._connection.run(lambda _client: _client.notice.flush())
+
+    def subscribe(self, pattern: str, *, buffer: int | None = SUBSCRIPTION_BUFFER, no_echo: bool | None = False) -> NoticeSubscription:
+        """Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
+        It is the blocking form of `fitzwire.NoticeClient.subscribe`.
+        """
+        return NoticeSubscription(self._connection.run(lambda _client: _client.notice.subscribe(pattern, buffer=buffer, no_echo=no_echo)))

@@ -9,9 +9,17 @@ from datetime import timedelta
 from .._base.clock import Seconds
 from .._core.method import Instant, NO_ENTRIES
 from .._core.window import Data
+from .._durable.levels import Level
+from .._queue.outbox_words import OutboxFull, OutboxInDoubt
 from .._transfer.attachment import Attachment
 from ..sync._connection import Domain
+from ..sync._consumer import QueueConsumer, QueueHandler, QueueMessage
 from ..sync._items import Items
+from ..sync._outbox import Outbox
+from ..sync._subscription import NoticeSubscription
+from .consume_options import ConsumeOptions
+from .defaults import OUTBOX_BYTES, OUTBOX_MESSAGES, QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
+from .outbox_options import OutboxOptions
 from .queue_methods import (
     QueueAwaitedStep,
     QueueBatchSubmission,
@@ -34,6 +42,7 @@ from .queue_methods import (
     QueueStoppedGroups,
     QueueSubmission,
 )
+from .receive_options import ReceiveOptions
 
 
 class BlockingQueueMethods(Domain):
@@ -591,3 +600,75 @@ class BlockingQueueMethods(Domain):
         stored, and that job's ID is returned. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
         """
         return self._connection.run(lambda _client: _client.queue.rerun(route=route, message_id=message_id, key=key))
+
+    def subscribe(self, pattern: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
+        """Yields a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern.
+        It is the blocking form of `fitzwire.QueueClient.subscribe`.
+        """
+        return NoticeSubscription(self._connection.run(lambda _client: _client.queue.subscribe(pattern, buffer=buffer)))
+
+    def receive(self, selector: str, *, count: int | None = 1, wait: Seconds | timedelta | None = 0, reservation: Seconds | timedelta | None = QUEUE_RESERVATION, attachments: bool | None = False) -> list[QueueMessage]:
+        """Reserves up to count messages, waiting up to wait for the first. Complete each one.
+
+        count: How many jobs to reserve at most. The range is 1 to 1024 (queue_batch_max). The default is 1.
+        wait: How long to wait for the first job. It must be whole seconds. The default, which zero also selects, is not
+        to wait.
+        reservation: How long the jobs stay reserved. They are redelivered after that. It must be whole seconds. The
+        range is 1 s to 7 days (queue_reservation_secs_max). The default is 30 s.
+        attachments: Also receives jobs that have an attachment. Otherwise they wait for a worker that asks for them.
+        The default is false.
+        """
+        return self._receive(selector, options={"count": count, "wait": wait, "reservation": reservation, "attachments": attachments})
+
+    def _receive(self, selector: str, options: ReceiveOptions) -> list[QueueMessage]:
+        raise NotImplementedError
+
+    def consume(self, selector: str, handler: QueueHandler, *, concurrency: int | None = QUEUE_CONCURRENCY, reservation: Seconds | timedelta | None = QUEUE_RESERVATION, prefetch: int | None = 0, timeout: Seconds | timedelta | None = None, attachments: bool | None = False, complete_on_return: bool | None = False, stop_when_stuck: bool | None = False, traces: bool | None = True) -> QueueConsumer:
+        """Starts a consumer whose handler runs in up to concurrency threads, and returns at once.
+
+        A message can be delivered more than once. To cancel a handler, as at the timeout, the consumer sets
+        `message.cancelled`.
+
+        concurrency: How many handlers run at a time. Further jobs wait in the broker. The range is 1 to 1024
+        (queue_batch_max). The default is 1.
+        reservation: How long a job stays reserved without a renewal. It is renewed while its handler runs, so the
+        process may stall for this long, and the job of a killed worker waits this long. Above the default, each job
+        costs the broker another fsync before its handler starts. It must be whole seconds. The range is 1 s to 7 days
+        (queue_reservation_secs_max). The default is 30 s.
+        prefetch: How many jobs are reserved ahead of a free handler, which speeds up short jobs. They are released for
+        other workers once one of them has waited, or a handler has run, for a second. The maximum is 1024
+        (queue_batch_max). The default is 0.
+        timeout: How long a handler may run before it is cancelled. The attempt then fails. The default, which zero also
+        selects, is no limit.
+        attachments: Also handles jobs that have an attachment. Otherwise they wait for a worker that asks for them. The
+        default is false.
+        complete_on_return: Completes a job whenever its handler returns successfully, even after it was cancelled. The
+        handler must then fail when it stops early, or its job is lost. Otherwise such a job is redelivered. The default
+        is false.
+        stop_when_stuck: Stops the consumer with consumer.stuck when every slot holds a handler that still runs 5
+        seconds after its timeout, so that the program can exit and be restarted. Otherwise the consumer logs this every
+        minute, and waits. The default is false.
+        traces: Sends the causes and the stack trace of a handler's error to the broker, where the queue's other workers
+        and operators can read them. Without traces, a failure has only its reason. The default is true.
+        """
+        return self._consume(selector, handler, options={"concurrency": concurrency, "reservation": reservation, "prefetch": prefetch, "timeout": timeout, "attachments": attachments, "complete_on_return": complete_on_return, "stop_when_stuck": stop_when_stuck, "traces": traces})
+
+    def _consume(self, selector: str, handler: QueueHandler, options: ConsumeOptions) -> QueueConsumer:
+        raise NotImplementedError
+
+    def outbox(self, route: str, *, full: OutboxFull | None = "block", level: Level | None = "stored", max_messages: int | None = OUTBOX_MESSAGES, max_bytes: int | None = OUTBOX_BYTES, in_doubt: OutboxInDoubt | None = "resend") -> Outbox:
+        """Returns an outbox for a queue, for a producer that must not wait for the broker. Nothing is sent yet.
+
+        full: What a put does when the outbox is full. The default is block.
+        level: The level until which the outbox holds and resends a message. A broker with memory storage needs
+        accepted. The default is stored.
+        max_messages: How many messages the outbox holds at most. The minimum is 1. The default is 1024.
+        max_bytes: How many bytes of bodies, headers, groups and unique keys the outbox holds at most. An empty outbox
+        takes one message of any size. The minimum is 1. The default is 8388608.
+        in_doubt: What happens to unconfirmed messages after an outage that is longer than the broker's queue_key_ms.
+        Resending can duplicate them. Dropping can lose them, and counts them as unknown. The default is resend.
+        """
+        return self._outbox(route, options={"full": full, "level": level, "max_messages": max_messages, "max_bytes": max_bytes, "in_doubt": in_doubt})
+
+    def _outbox(self, route: str, options: OutboxOptions) -> Outbox:
+        raise NotImplementedError

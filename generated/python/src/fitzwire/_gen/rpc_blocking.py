@@ -11,19 +11,35 @@ from .._core.window import Data
 from .._transfer.attachment import Content, Writable
 from ..sync._connection import Domain
 from ..sync._items import Items
+from ..sync._worker import RpcHandler, RpcWorker
+from .defaults import RPC_CONCURRENCY
+from .serve_options import ServeOptions
 
 
 class BlockingRpcMethods(Domain):
     """The generated methods of the blocking rpc client."""
 
     def call(self, route: str, body: Data, *, timeout: Seconds | timedelta | None = None, upload: Content | None = None, download: Writable | None = None, headers: Mapping[str, str] | None = None) -> bytes:
-        """Returns the answer of one worker of the route, all its frames joined. A text is sent as UTF-8.
+        """Returns the answer of one worker of the route, all its frames joined. A string is sent as UTF-8.
         It is the blocking form of `fitzwire.RpcClient.call`.
         """
         return self._connection.run(lambda _client: _client.rpc.call(route, body, timeout=timeout, upload=upload, download=download, headers=headers))
 
     def stream(self, route: str, body: Data, *, timeout: Seconds | timedelta | None = None, upload: Content | None = None, download: Writable | None = None, headers: Mapping[str, str] | None = None) -> Items[bytes]:
-        """Is `call` with the frames as they come. Without a timeout it lasts while frames keep coming.
+        """Makes a call like `call`, and yields its frames. Without a timeout it lasts while frames keep coming.
         It is the blocking form of `fitzwire.RpcClient.stream`.
         """
         return self._connection.items(lambda _client: _client.rpc.stream(route, body, timeout=timeout, upload=upload, download=download, headers=headers))
+
+    def serve(self, pattern: str, handler: RpcHandler, *, concurrency: int | None = RPC_CONCURRENCY, attachments: bool | None = False) -> RpcWorker:
+        """Registers a handler that runs in up to concurrency threads, and returns once the broker has confirmed.
+
+        concurrency: How many handlers run at a time. Further calls wait in the broker. The range is 1 to 1024
+        (rpc_worker_credit_max). The default is 16.
+        attachments: Also serves calls that have an attachment. Otherwise they go to other workers, or fail. The default
+        is false.
+        """
+        return self._serve(pattern, handler, options={"concurrency": concurrency, "attachments": attachments})
+
+    def _serve(self, pattern: str, handler: RpcHandler, options: ServeOptions) -> RpcWorker:
+        raise NotImplementedError

@@ -10,7 +10,7 @@ from .._base.clock import Seconds
 from .._core.window import Data
 from ..sync._connection import Domain
 from ..sync._items import Items
-from ..sync._notice import NoticeSubscription
+from ..sync._subscription import NoticeSubscription
 from .defaults import SUBSCRIPTION_BUFFER
 from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt
 

@@ -125,7 +125,7 @@ CODED_STATUS: Final = 1
 
 
 def decode_refusal(value: bytes) -> Refusal | None:
-    """Reads a refusal in any of its forms (E-02). None when the value is none."""
+    """Decodes an error response in any of its forms. It returns None if the value is not one."""
     return read_refusal(value, [(1, True), (1, False), (2, True)], ERROR_MESSAGE_MAX)
 
 

@@ -3,8 +3,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from datetime import timedelta
+from collections.abc import Iterable, Sequence
+from datetime import datetime, timedelta
 
 from .._base.clock import Seconds
 from .._core.method import Instant
@@ -14,6 +14,11 @@ from .._stream.client import StreamInfo
 from .._stream.reader import StreamRecord
 from .._transfer.attachment import Attachment
 from ..sync._connection import Domain
+from ..sync._consumer import QueueConsumer, QueueHandler
+from ..sync._reader import StreamReader
+from .defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION
+from .read_options import ReadOptions
+from .stream_consume_options import StreamConsumeOptions
 from .stream_methods import (
     StreamConsumerInfo,
     StreamConsumerOrder,
@@ -189,3 +194,99 @@ class BlockingStreamMethods(Domain):
         It is the blocking form of `fitzwire.StreamClient.info`.
         """
         return self._connection.run(lambda _client: _client.stream.info(route))
+
+    def read(self, selector: str, *, cursor: str | None = "", from_: int | None = 0, types: Sequence[str] | None = None, except_types: Sequence[str] | None = None, type_prefix: str | None = None, page_size: int | None = None, from_end: bool | None = False, since: datetime | None = None, data_id: int | None = None, fail_on_removed: bool | None = False, skip_removed: bool | None = False) -> StreamReader:
+        """Returns a reader that ends after the last record. `fitzwire.StreamClient.read` describes its errors.
+
+        cursor: Continues at the stored cursor of a record or a reader of the same selector. The empty string is no
+        position, and a decimal number means from_. A cursor contains the data's ID, so it excludes data_id.
+        from_: A position of the same selector. For one log, that is the offset of the first record. A position beyond
+        the end fails with stream.log_replaced. A number cannot show a restore once the log has grown past it again, so
+        store a cursor. The default is 0.
+        types: Reads only records of these types. An empty list is no condition.
+        except_types: Leaves out the records of these types.
+        type_prefix: Reads only records whose type begins with this.
+        page_size: How many records a request asks for at most. The range is 1 to 1000 (stream_read_items_max). The
+        default is the maximum.
+        from_end: Starts after the last record that exists when the reader is first read. The default is false.
+        since: Starts at the first record that was stored at or after this time, by the broker's clock.
+        data_id: The reader's data ID that was stored with from_. Reading fails with stream.log_replaced if the broker's
+        data has been restored or replaced since. The default, which zero also selects, is the data that the reader
+        finds first.
+        fail_on_removed: Makes a reader without a position fail with stream.records_removed even at records that were
+        removed before it began. It excludes skip_removed. The default is false.
+        skip_removed: Passes over the records that retention or a delete has removed, instead of failing. The reader
+        reports their number with the event fitz.stream.records_removed, which is logged as a warning. The default is
+        false.
+        """
+        return self._read(selector, options={"cursor": cursor, "from_": from_, "types": types, "except_types": except_types, "type_prefix": type_prefix, "page_size": page_size, "from_end": from_end, "since": since, "data_id": data_id, "fail_on_removed": fail_on_removed, "skip_removed": skip_removed})
+
+    def _read(self, selector: str, options: ReadOptions) -> StreamReader:
+        raise NotImplementedError
+
+    def follow(self, selector: str, *, cursor: str | None = "", from_: int | None = 0, types: Sequence[str] | None = None, except_types: Sequence[str] | None = None, type_prefix: str | None = None, page_size: int | None = None, from_end: bool | None = False, since: datetime | None = None, data_id: int | None = None, fail_on_removed: bool | None = False, skip_removed: bool | None = False) -> StreamReader:
+        """Returns a reader that also waits for further records. It misses and repeats none, even across reconnects.
+
+        cursor: Continues at the stored cursor of a record or a reader of the same selector. The empty string is no
+        position, and a decimal number means from_. A cursor contains the data's ID, so it excludes data_id.
+        from_: A position of the same selector. For one log, that is the offset of the first record. A position beyond
+        the end fails with stream.log_replaced. A number cannot show a restore once the log has grown past it again, so
+        store a cursor. The default is 0.
+        types: Reads only records of these types. An empty list is no condition.
+        except_types: Leaves out the records of these types.
+        type_prefix: Reads only records whose type begins with this.
+        page_size: How many records a request asks for at most. The range is 1 to 1000 (stream_read_items_max). The
+        default is the maximum.
+        from_end: Starts after the last record that exists when the reader is first read. The default is false.
+        since: Starts at the first record that was stored at or after this time, by the broker's clock.
+        data_id: The reader's data ID that was stored with from_. Reading fails with stream.log_replaced if the broker's
+        data has been restored or replaced since. The default, which zero also selects, is the data that the reader
+        finds first.
+        fail_on_removed: Makes a reader without a position fail with stream.records_removed even at records that were
+        removed before it began. It excludes skip_removed. The default is false.
+        skip_removed: Passes over the records that retention or a delete has removed, instead of failing. The reader
+        reports their number with the event fitz.stream.records_removed, which is logged as a warning. The default is
+        false.
+        """
+        return self._follow(selector, options={"cursor": cursor, "from_": from_, "types": types, "except_types": except_types, "type_prefix": type_prefix, "page_size": page_size, "from_end": from_end, "since": since, "data_id": data_id, "fail_on_removed": fail_on_removed, "skip_removed": skip_removed})
+
+    def _follow(self, selector: str, options: ReadOptions) -> StreamReader:
+        raise NotImplementedError
+
+    def consume(self, selector: str, queue: str, handler: QueueHandler, *, order: StreamConsumerOrder | None = None, start: StreamConsumerStart | None = None, since: Instant | None = None, types: Iterable[str] | None = (), except_types: Iterable[str] | None = (), type_prefix: str | None = "", window: int | None = 0, concurrency: int | None = QUEUE_CONCURRENCY, reservation: Seconds | timedelta | None = QUEUE_RESERVATION, prefetch: int | None = 0, timeout: Seconds | timedelta | None = None, traces: bool | None = True) -> QueueConsumer:
+        """Handles each record of the matching logs as a job of a queue, in up to concurrency threads.
+
+        `fitzwire.StreamClient.consume` describes the stream consumer and the headers of a message.
+
+        order: Whether the jobs of each stream run one at a time, in order. The default is stream.
+        start: Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+        since: Begin with the first record that was stored at or after this time, instead of start. It is truncated to
+        milliseconds. The default is unset.
+        types: Only records whose type is one of these make a job. It holds at most 256 items
+        (stream_filter_values_max). The default is empty.
+        except_types: Records whose type is one of these make no job. It holds at most 64 items
+        (stream_filter_clauses_max). The default is empty.
+        type_prefix: Only records whose type starts with this make a job. The limit is 512 bytes
+        (stream_discriminator_bytes_max). The default is empty.
+        window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+        (stream_consumer_window_max). The default is 10000, and zero selects it.
+        concurrency: How many handlers run at a time. Further jobs wait in the broker. The range is 1 to 1024
+        (queue_batch_max). The default is 1.
+        reservation: How long a job stays reserved without a renewal. It is renewed while its handler runs, so the
+        process may stall for this long, and the job of a killed worker waits this long. Above the default, each job
+        costs the broker another fsync before its handler starts. It must be whole seconds. The range is 1 s to 7 days
+        (queue_reservation_secs_max). The default is 30 s.
+        prefetch: How many jobs are reserved ahead of a free handler, which speeds up short jobs. They are released for
+        other workers once one of them has waited, or a handler has run, for a second. The maximum is 1024
+        (queue_batch_max). The default is 0.
+        timeout: How long a handler may run before it is cancelled. The attempt then fails. The default, which zero also
+        selects, is no limit.
+        traces: Sends the causes and the stack trace of a handler's error to the broker, where the queue's other workers
+        and operators can read them. Without traces, a failure has only its reason. The default is true.
+        """
+        types = self._evaluated(types)
+        except_types = self._evaluated(except_types)
+        return self._consume(selector, queue, handler, options={"order": order, "start": start, "since": since, "types": types, "except_types": except_types, "type_prefix": type_prefix, "window": window, "concurrency": concurrency, "reservation": reservation, "prefetch": prefetch, "timeout": timeout, "traces": traces})
+
+    def _consume(self, selector: str, queue: str, handler: QueueHandler, options: StreamConsumeOptions) -> QueueConsumer:
+        raise NotImplementedError

@@ -175,11 +175,11 @@ class Held(Tenure[LeaseLost]):
 class Lease(TenureHandle[LeaseLost]):
     """A lease that is held.
 
-    It comes only from an acquire (L-94) and renews itself until it is released or lost. Its members look at the clock
-    before they answer (L-104).
+    It comes only from an acquire, and renews itself until it is released or lost. Its members check for an expiry
+    before they return.
 
     As a context manager it is released at the end of the block. When the lease is lost, the block is cancelled and
-    LeaseLost raised in its place; with `on_lost="signal"` the block goes on and LeaseLost is raised at its end.
+    LeaseLost is raised instead; with `on_lost="signal"` the block continues and LeaseLost is raised at its end.
     A client that closes or drains signals the loss in the same way, but keeps the lease until the block has ended: see
     `Client.aclose`. So does a client whose broker shuts down in order. The block can then still use the client, except
     to acquire a lease. It has until the broker closes the session, at most the broker's grace period plus the close
@@ -199,7 +199,7 @@ class Lease(TenureHandle[LeaseLost]):
     def fencing_token(self) -> int:
         """A number that grows with every grant of the route, also across broker restarts.
 
-        A resource that refuses smaller ones than it has seen is safe from holders that do not know yet that they lost
+        A resource that rejects smaller tokens than it has seen is safe from holders that do not know yet that they lost
         the lease.
         """
         self._held.look()
@@ -232,7 +232,7 @@ class Lease(TenureHandle[LeaseLost]):
     async def release(self) -> None:
         """Ends the lease. It has ended here at once, and the call waits for the answer of the broker.
 
-        When it is cancelled, the release goes on. A lease that is released or lost already needs nothing (L-107).
+        When it is cancelled, the release continues. It does nothing if the lease is already released or lost.
         """
         await self._held.session.engine.operation(LEASE_RELEASE, self.route, self._release())
 

@@ -79,7 +79,7 @@ def differences(x: Sequence[Item], y: Sequence[Item]) -> Iterator[tuple[Item | N
 class Inventory:
     """An immutable view of the leases that match a selector, in segment order.
 
-    It is advisory and can be stale at any time: ownership is decided only by acquire, extend and release (OB-70).
+    It is advisory and can be stale at any time: ownership is decided only by acquire, extend and release.
     """
 
     def __init__(

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable, Generator
 from dataclasses import dataclass, replace
-from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias, TypedDict, cast
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Literal, TypeAlias, cast
 from weakref import WeakSet
 
 from .._base.channel import Channel
@@ -15,28 +15,20 @@ from .._base.error import FitzError, SubscriptionLost
 from .._base.failures import failure, invalid, is_transient, named
 from .._base.telemetry import FitzEvent
 from .._core.engine import follow
-from .._core.options import check_number, seconds_of
 from .._core.registration import Watcher
 from .._core.service import Service
 from .._core.session import Session, check
 from .._gen.bounds import (
-    LEASE_LIST_PAGE_MAX,
-    LEASE_TTL_SECS_MAX,
-    OBS_CHANGE_BUFFER,
-    OBS_VIEW_ITEMS_MAX,
     SDK_LIST_PARALLEL_MAX,
 )
 from .._gen.defaults import (
     GAP_BACKOFF,
     GAP_BACKOFF_RESET,
-    OBSERVER_PAGE,
-    RECONCILE_JITTER,
-    RECONCILE_MAX,
-    RECONCILE_MIN,
 )
 from .._gen.errors import SubscriptionLimit
 from .._gen.lease import LEASE_SUBSCRIBE
 from .._gen.names import ObserverState, StaleReason
+from .._gen.observe_options import CheckedObserveOptions, ObserveOptions
 from .inventory import Inventory, Item, aged, differences, find, item_of, ordered, same_holding
 from .list import LEASE_CHANGES, LeaseChange, LeaseEntry, LeasePages
 from .selector import Selector
@@ -45,60 +37,20 @@ if TYPE_CHECKING:
     from .._core.engine import Engine
 
 
-class ObserveOptions(TypedDict, total=False):
-    """How to observe."""
-
-    expected_ttl: Seconds | timedelta | None
-    """The shortest ttl that the observed leases use. A full listing is made again and again, at intervals of half of it
-    between `reconcile_min` and `reconcile_max`, and of `reconcile_max` when it is not given.
-    """
-    reconcile_min: Seconds | timedelta | None
-    reconcile_max: Seconds | timedelta | None
-    reconcile_jitter: float | None
-    """Relative spread of the intervals."""
-    page_size: int | None
-    """Items on a page of a listing."""
-    change_buffer: int | None
-    """Changes that are kept for each loop over `changes`."""
-    include_renewals: bool | None
-    """Changes include renewals, as far as listings show them."""
-    max_items: int | None
-    """Leases that may match; more end the observer."""
-
-
-HOUR: Final = 3600.0
-
-
-class Settings:
-    """The options with their defaults, after a look at their ranges."""
+class Settings(CheckedObserveOptions):
+    """An observer's options, with the interval that follows from them."""
 
     def __init__(self, given: ObserveOptions) -> None:
-        options: dict[str, Any] = {name: value for name, value in given.items() if value is not None}
-        unknown = given.keys() - ObserveOptions.__annotations__.keys()
-        if unknown:
+        if unknown := given.keys() - ObserveOptions.__annotations__.keys():
             raise TypeError(f"observe() got an unexpected keyword argument {min(unknown)!r}")
-        least = self._time("reconcile_min", options.get("reconcile_min", RECONCILE_MIN), 1.0, HOUR)
-        most = self._time("reconcile_max", options.get("reconcile_max", RECONCILE_MAX), least, 24 * HOUR)
-        self.reconcile_min, self.reconcile_max = least, most
-        expected = options.get("expected_ttl")
-        if expected is not None:
-            expected = self._time("expected_ttl", expected, 1.0, LEASE_TTL_SECS_MAX)
-        self.interval: Seconds = most if expected is None else min(max(expected / 2, least), most)
+        super().__init__(given)
+        least, most = self.reconcile_min, self.reconcile_max
+        if most < least:
+            raise invalid(f"reconcile_max must be at least reconcile_min ({least} s), not {most} s")
+        if self.reconcile_jitter == 0:
+            raise invalid("reconcile_jitter must be above 0")
+        self.interval: Seconds = most if self.expected_ttl is None else min(max(self.expected_ttl / 2, least), most)
         """Time between two listings without its jitter (OB-40)."""
-        self.reconcile_jitter = options.get("reconcile_jitter", RECONCILE_JITTER)
-        if not 0 < self.reconcile_jitter <= 0.5:
-            raise invalid(f"reconcile_jitter must be above 0 and at most 0.5, not {self.reconcile_jitter}")
-        self.page_size = check_number("page_size", options.get("page_size", OBSERVER_PAGE), 1, LEASE_LIST_PAGE_MAX)
-        self.change_buffer = check_number("change_buffer", options.get("change_buffer", OBS_CHANGE_BUFFER), 1, 1 << 16)
-        self.include_renewals = options.get("include_renewals", False)
-        self.max_items = check_number("max_items", options.get("max_items", OBS_VIEW_ITEMS_MAX), 1, 10_000_000)
-
-    @staticmethod
-    def _time(name: str, value: Seconds | timedelta, least: Seconds, most: Seconds) -> Seconds:
-        value = seconds_of(value)
-        if least <= value <= most:
-            return value
-        raise invalid(f"{name} must be from {least} s to {most} s, not {value} s")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -111,7 +63,7 @@ class ObserverStatus:
     synced: bool = False
     """There is an inventory."""
     refreshing: bool = False
-    """A listing is running, or has failed and is tried again."""
+    """A listing is running, or has failed and is being retried."""
     generation: int = 1
     """Grows with every gap."""
     broker_lifetime: str = ""
@@ -127,7 +79,7 @@ class ObserverStatus:
     dropped: int = 0
     """Changes that slow loops lost, and that the broker dropped."""
     missed: int = 0
-    """Changes that the reader of `status_changes` has missed before this one, because it was behind."""
+    """Changes that the reader of `status_changes` has missed before this one, because it was too slow."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -209,7 +161,7 @@ class InventoryObserver:
 
     It subscribes, lists once, and applies every change from then on. After every gap (a lost connection, a restart of
     the broker, a registration that the broker has ended) the inventory is stale until a new listing is complete;
-    nothing is replayed (OB-71 to OB-74).
+    nothing is replayed.
     """
 
     def __init__(self, engine: Engine, selector: str, options: ObserveOptions) -> None:
@@ -487,8 +439,8 @@ class InventoryObserver:
     def changes(self) -> AsyncIterator[InventoryChange]:
         """Yields what changes, beginning with a reset to the current inventory as soon as there is one.
 
-        Every loop gets every change; one that falls behind loses what it has not read and gets a reset instead. The
-        loop ends when the observer is closed, and raises when the observer has ended by itself.
+        Every loop gets every change; one that is too slow loses what it has not read and gets a reset instead. The
+        loop ends when the observer is closed, and raises when the observer has failed.
         """
 
         def overflow(unread: list[InventoryChange], changes: list[InventoryChange]) -> list[InventoryChange]:

@@ -24,7 +24,7 @@ class Selector:
 
     @property
     def text(self) -> str:
-        """The text that was parsed. It is the identity of a subscription and never rewritten (R-16)."""
+        """The text that was parsed. It is the identity of a subscription and never rewritten."""
         return self._pattern.text
 
     def __str__(self) -> str:

@@ -21,7 +21,7 @@ class Subscription(AsyncIterator[LeaseChange]):
     """A raw subscription.
 
     It yields everything that happens, and raises SubscriptionLost when something may have been missed. It is not
-    restored (L-75). It ends when it is closed or when the program has no reference to it any more.
+    restored. It ends when it is closed or when the program has no reference to it any more.
     """
 
     def __init__(self, selector: str, changes: Channel[LeaseChange]) -> None:

@@ -33,9 +33,9 @@ class NoticeClient(NoticeMethods):
     async def publish(self, route: str, body: bytes | bytearray | memoryview | str) -> None:
         """Hands a notice to the session.
 
-        It does not wait for the broker, unless that is far behind; `flush` reports whether it took the notice. The body
-        is copied, a text as UTF-8. Notices are sent in the order in which their calls begin to run. That of a cancelled
-        call may have been sent before, and is never sent later.
+        It does not wait for the broker, unless that has a large backlog; `flush` reports whether it took the notice.
+        The body is copied, a string as UTF-8. Notices are sent in the order in which their calls begin to run. That of
+        a cancelled call may have been sent before, and is never sent later.
 
         A rejected notice is logged. If the permission was missing, the next publish to that route raises Unauthorized
         and sends nothing, unless `flush` has returned the rejection.
@@ -43,10 +43,10 @@ class NoticeClient(NoticeMethods):
         await self._engine.operation(NOTICE_PUBLISH, route, self._publish(route, body), sent=1)
 
     async def flush(self) -> list[NoticeRefusal]:
-        """Waits until the broker has taken or refused every notice that was published before.
+        """Waits until the broker has accepted or rejected every notice that was published before.
 
-        Returns the refusals since the last flush. It fails once with `conn.lost` when a session has ended before that
-        was known.
+        Returns the rejections since the last `flush`. It fails once with `conn.lost` when a session has ended before
+        that was known.
         """
         name: OperationName = "notice.flush"
         op = Named(name=name, domain=NOTICE_PUBLISH.domain)
@@ -57,12 +57,11 @@ class NoticeClient(NoticeMethods):
     ) -> Opening[NoticeSubscription]:
         """Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
 
-        When more than the buffer holds stay unread, the oldest are dropped. After a reconnect the subscription comes
-        back by itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
+        When more than the buffer holds stay unread, the oldest are dropped. After a reconnect the subscription resumes
+        automatically. Both leave a gap. What the broker drops for a slow connection is a gap too.
 
         With `no_echo` the broker leaves out the notices that this client publishes, also after a reconnect.
         """
-        buffer = SUBSCRIPTION_BUFFER if buffer is None else buffer
         return Opening(subscribe(self._engine, NO_ECHO if no_echo else NOTICES, pattern, buffer))
 
     async def _publish(self, route: str, body: bytes | bytearray | memoryview | str) -> None:

@@ -33,10 +33,10 @@ BARRIER: Final[Barrier] = (
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NoticeRefusal:
-    """Publishes that the broker has refused."""
+    """Notices that the broker has rejected."""
 
     route: str
-    """Empty when the broker has not named it, or when too many routes were refused (N-13)."""
+    """Empty when the broker has not named it, or when too many routes were rejected."""
     code: ErrorCode
     count: int
 

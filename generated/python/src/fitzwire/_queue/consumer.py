@@ -8,7 +8,6 @@ import asyncio
 from collections import deque
 from collections.abc import Awaitable, Callable
 from contextvars import copy_context
-from dataclasses import dataclass, replace
 from math import ceil, inf
 from typing import TypeAlias
 
@@ -31,6 +30,7 @@ from .._gen.bounds import (
     QUEUE_WAIT_SECS_MAX,
     SDK_QUEUE_UNSETTLED_MAX,
 )
+from .._gen.consume_options import CheckedConsumeOptions
 from .._gen.defaults import GAP_BACKOFF, QUEUE_KEEP_AFTER, QUEUE_RAISED_RESERVATION_MAX, QUEUE_STALL_FACTOR
 from .._gen.queue import QUEUE_RECALL, QUEUE_SETTLE, QUEUE_TAKE, QueueTakeRequest
 from .job import Job
@@ -58,48 +58,44 @@ The task is also cancelled when a wait of its flow suspends the job. Its outcome
 """
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Terms:
-    """The checked options of a consumer."""
-
-    selector: str
-    concurrency: int
-    prefetch: int
-    reservation: int
-    timeout: Seconds
-    """Infinite if there is none."""
-    attachments: bool
-    complete_on_return: bool
-    stop_when_stuck: bool
-    traces: bool
-
-    def request(self, count: int, wait: int, reservation: int) -> QueueTakeRequest:
-        batch = min(count, QUEUE_BATCH_MAX)
-        return QueueTakeRequest(
-            selector=self.selector,
-            reservation=reservation,
-            batch=batch,
-            wait=wait,
-            settles=True,
-            attachments=self.attachments or None,
-        )
+def take_request(
+    selector: str, options: CheckedConsumeOptions, count: int, wait: int, reservation: int
+) -> QueueTakeRequest:
+    return QueueTakeRequest(
+        selector=selector,
+        reservation=reservation,
+        batch=min(count, QUEUE_BATCH_MAX),
+        wait=wait,
+        settles=True,
+        attachments=options.attachments or None,
+    )
 
 
 class Consumer:
     """Keeps one TAKE in flight while there is room, in every session. One alarm serves all of its jobs."""
 
-    def __init__(self, engine: Engine, terms: Terms, handler: QueueHandler, messages: list[Reserved]) -> None:
+    def __init__(
+        self,
+        engine: Engine,
+        selector: str,
+        options: CheckedConsumeOptions,
+        handler: QueueHandler,
+        messages: list[Reserved],
+    ) -> None:
         self.engine = engine
-        self.terms: Terms = terms
+        self.selector: str = selector
+        self.options: CheckedConsumeOptions = options
+        self.slots: int = options.concurrency
+        """How many handlers may run at a time. `resize` changes it."""
         self.handler = handler
         self.loop: asyncio.AbstractEventLoop = asyncio.get_running_loop()
-        self.reservation: int = terms.reservation
+        self.reservation: int = options.reservation
         """Grows after a stall."""
         self.reporter: Reporter = Reporter(engine)
         self.supervised: Supervised = Supervised(engine)
         self.overdue: Overdue = Overdue(self)
         self.alarm: Alarm = Alarm(engine.clock, self._tick)
-        self.outcomes: Outcomes = Outcomes(engine, self.reporter, self._progressed, gather=terms.prefetch > 0)
+        self.outcomes: Outcomes = Outcomes(engine, self.reporter, self._progressed, gather=options.prefetch > 0)
         self.starting: asyncio.Lock = asyncio.Lock()
         """Starts the handlers that await a KEEP one by one, so that renewals are sent between them."""
         self._context = copy_context()
@@ -144,7 +140,7 @@ class Consumer:
                 failures = 0
             except FitzError as error:
                 if is_transient(error) or error.code in ("queue.unauthorized", "queue.bad_request"):
-                    event = FitzEvent(name="fitz.queue.request_failed", route=self.terms.selector, error=error)
+                    event = FitzEvent(name="fitz.queue.request_failed", route=self.selector, error=error)
                     self.reporter.report(event)
                     await sleep(engine.clock, engine.delay(GAP_BACKOFF, failures))
                     failures += 1
@@ -162,7 +158,8 @@ class Consumer:
             await self._wake.wait()
         self._asked = room
         self._recalled.clear()
-        messages = await take(session, self.terms.request(room, QUEUE_WAIT_SECS_MAX, self.reservation))
+        request = take_request(self.selector, self.options, room, QUEUE_WAIT_SECS_MAX, self.reservation)
+        messages = await take(session, request)
         self._asked = 0
         if self._recalled:
             return [message for message in messages if not self._release_recalled(message, self._recalled)]
@@ -192,22 +189,22 @@ class Consumer:
     @property
     def _stocked(self) -> bool:
         """Whether more than half of the buffer is left, so that it is not worth a TAKE."""
-        return len(self._buffer) > self.terms.prefetch // 2
+        return len(self._buffer) > self.options.prefetch // 2
 
     def _room(self) -> int:
         """Returns how many messages to ask for."""
-        prefetch = self.terms.prefetch if self.terms.prefetch and not self._slow() else 0
-        if len(self.outcomes.unanswered) >= SDK_QUEUE_UNSETTLED_MAX or self._stocked or not self.terms.concurrency:
+        prefetch = self.options.prefetch if self.options.prefetch and not self._slow() else 0
+        if len(self.outcomes.unanswered) >= SDK_QUEUE_UNSETTLED_MAX or self._stocked or not self.slots:
             return 0
-        return self.terms.concurrency - len(self._running) + prefetch - len(self._buffer)
+        return self.slots - len(self._running) + prefetch - len(self._buffer)
 
     def resize(self, concurrency: int) -> None:
         """Changes the number of slots, and cancels a TAKE in flight that asks for more messages than now fit."""
-        with naming(RECEIVE, self.terms.selector):
+        with naming(RECEIVE, self.selector):
             self.engine.check_process()
             check_number("concurrency", concurrency, 0, QUEUE_RESERVATIONS_PER_SESSION_MAX)
-        shrinks = concurrency < self.terms.concurrency
-        self.terms = replace(self.terms, concurrency=concurrency)
+        shrinks = concurrency < self.slots
+        self.slots = concurrency
         if shrinks and self._asked > max(self._room(), 0):
             self._restart_taker()
         self._start_jobs()
@@ -226,7 +223,7 @@ class Consumer:
 
     def _start_jobs(self) -> None:
         buffer, running, now = self._buffer, self._running, self.engine.clock.now()
-        while buffer and len(running) < self.terms.concurrency:
+        while buffer and len(running) < self.slots:
             _, message = buffer.popleft()
             if self.overdue.jobs and self.overdue.blocks(message):
                 self.overdue.retry_unstarted(message)
@@ -234,7 +231,7 @@ class Consumer:
             job = Job(self, message, now, self._context.copy())
             running[job] = None
             self.alarm.set(job.due)
-        if self.terms.prefetch:
+        if self.options.prefetch:
             self._limit_prefetch()
 
     def keeps_first(self, message: Reserved) -> bool:
@@ -253,7 +250,7 @@ class Consumer:
         self.reservation = max(self.reservation, ceil(enough))
         if since >= self._stall_seen:  # otherwise another job has reported this stall
             self._stall_seen = now
-            event = FitzEvent(name="fitz.queue.stalled", route=self.terms.selector)
+            event = FitzEvent(name="fitz.queue.stalled", route=self.selector)
             self.reporter.report(event, f" ({reason}, reservation {self.reservation}s)")
         return reason
 
@@ -267,7 +264,7 @@ class Consumer:
         slow, clock = self._slow(), self.engine.clock
         if slow or (self._buffer and clock.reached(self._buffer[0][0] + QUEUE_KEEP_AFTER)):
             self._release_buffer()
-        if slow and self._asked > self.terms.concurrency - len(self._running):
+        if slow and self._asked > self.slots - len(self._running):
             self._restart_taker()
         if self._running and not slow:
             self.alarm.set(next(iter(self._running)).start + QUEUE_KEEP_AFTER)
@@ -295,14 +292,14 @@ class Consumer:
                 job.tick()
         if self._running:
             self.alarm.set(min(job.due for job in self._running))
-        if self.terms.prefetch:
+        if self.options.prefetch:
             self._limit_prefetch()
 
     def finished(self, job: Job) -> None:
         del self._running[job]
         if job in self.overdue.jobs:
             self.overdue.remove(job)
-        if self.terms.prefetch:
+        if self.options.prefetch:
             self._start_jobs()
         self._progressed()
 
@@ -365,7 +362,7 @@ class Consumer:
 
     def fail(self, error: FitzError) -> None:
         """Stops the consumer for good, and reports that even if nobody waits for it."""
-        engine, selector = self.engine, self.terms.selector
+        engine, selector = self.engine, self.selector
         self._reason = error = named("queue.receive", selector, error)
         engine.warn(FitzEvent(name="fitz.queue.consumer_failed", route=selector, error=error))
         if not (failure := engine.state(Consumers).failure).done():
@@ -378,7 +375,7 @@ class Consumer:
         """Stops a consumer that still serves with the rejection of an expired JWT (A-05)."""
         if self._serving:
             self.drain(rejection)
-            self.supervised.fail(named("queue.receive", self.terms.selector, rejection))
+            self.supervised.fail(named("queue.receive", self.selector, rejection))
 
     def close(self, reason: FitzError | None = None) -> None:
         self.drain(reason)
@@ -389,7 +386,7 @@ class Consumer:
         """Releases the messages of handlers that ignore their cancellation."""
         for job in list(self._running):
             job.abandon()
-            if self.terms.stop_when_stuck and job in self.overdue.jobs:
+            if self.options.stop_when_stuck and job in self.overdue.jobs:
                 job.kill()
         self.overdue.alarm.clear()
         self.alarm.clear()
@@ -402,7 +399,7 @@ class Consumer:
         if not self._drained.done():  # that bounds the wait for a handler that is stuck
             await asyncio.shield(engine.close())
         if self._reason is not None:
-            raise named("queue.receive", self.terms.selector, self._reason)
+            raise named("queue.receive", self.selector, self._reason)
 
 
 class Consumers(Service):
@@ -488,7 +485,7 @@ class QueueConsumer:
     async def drain(self) -> None:
         """Ends the consumer in order: it reserves nothing more, and its handlers finish. It then ends like `wait`.
 
-        Prefetched messages are released. When this is cancelled, the handlers go on until `aclose`.
+        Prefetched messages are released. When this is cancelled, the handlers continue until `aclose`.
         """
         self._consumer.drain()
         with self._consumer.supervised.draining():

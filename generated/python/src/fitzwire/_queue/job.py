@@ -61,13 +61,13 @@ class Job:
 
     def __init__(self, consumer: Consumer, message: Reserved, now: Seconds, context: Context) -> None:
         self.start: Seconds = now
-        self.trusted: bool = consumer.terms.complete_on_return
+        self.trusted: bool = consumer.options.complete_on_return
         """Whether the handler's return completes the message even after a cancellation."""
         self._consumer = consumer
         self._message = message
         slow_at, renew_at = now + QUEUE_KEEP_AFTER, message.term.renew_at
         self._first_keep = slow_at if slow_at < renew_at else renew_at
-        self._limit = now + consumer.terms.timeout  # then the end of the grace period
+        self._limit = now + (consumer.options.timeout or inf)  # then the end of the grace period
         self._task = consumer.loop.create_task(self._handle(), context=context)
         self._task.add_done_callback(self._ended)
 
@@ -165,7 +165,7 @@ class Job:
         self.renewal.tick()  # another handler may have blocked since the reply
         if self._cancelled:
             raise asyncio.CancelledError
-        self._limit = consumer.engine.clock.now() + consumer.terms.timeout
+        self._limit = consumer.engine.clock.now() + (consumer.options.timeout or inf)
         consumer.alarm.set(self._limit)
 
     @property
@@ -174,7 +174,7 @@ class Job:
 
     @property
     def traces(self) -> bool:
-        return self._consumer.terms.traces
+        return self._consumer.options.traces
 
     @property
     def suspended(self) -> bool:
@@ -500,7 +500,7 @@ class Job:
     @property
     def _retry_reason(self) -> str | None:
         """Why the cancellation uses an attempt, if it does."""
-        return f"handler timed out after {self._consumer.terms.timeout:g}s" if self._timed_out else self._stall
+        return f"handler timed out after {self._consumer.options.timeout:g}s" if self._timed_out else self._stall
 
     def _timeout_error(self, cause: BaseException | None) -> TimeoutError:
         overdue = TimeoutError(self._retry_reason)

@@ -47,9 +47,9 @@ class RpcRequest:
     async def send(self, body: bytes | bytearray | memoryview | str) -> None:
         """Sends a frame of the answer ahead of the result.
 
-        It waits while the broker is far behind, but never for the caller (P-19). The body is copied, a text as UTF-8. A
-        frame that still waits when its handler ends is not sent. Once that is cancelled, it raises CancelledError.
-        A body above 64 KiB does wait until the caller has read it.
+        It waits while the broker has a large backlog, but never for the caller. The body is copied, a string as UTF-8.
+        A frame that still waits when its handler ends is not sent. Once that is cancelled, it raises CancelledError. A
+        body above 64 KiB does wait until the caller has read it.
         """
         with self._failing_as("rpc.send"):
             await self._invocation.send(bytes_of(body))
@@ -80,8 +80,8 @@ def budget_of(invoke: RpcInvoke) -> Seconds | None:
 
 
 RpcHandler: TypeAlias = Callable[[RpcRequest], Awaitable[bytes | bytearray | memoryview | str | None]]
-"""Serves one call, in a task of its own. What it returns is the last frame of the answer, a text as UTF-8. The text of
-what it raises reaches the caller as `rpc.backend_error`.
+"""Serves one call, in a task of its own. What it returns is the last frame of the answer, a string as UTF-8. The
+message of what it raises reaches the caller as `rpc.backend_error`.
 
 The task is cancelled when the call is cancelled or past its deadline, or the session or the worker ends. It should then
 end. Until it does, it occupies one slot of the worker's concurrency.

@@ -18,6 +18,7 @@ from .._gen.bounds import RPC_CANCEL_GRACE_MS
 from .._gen.defaults import GAP_BACKOFF
 from .._gen.names import OperationName
 from .._gen.rpc import RPC_SUBSCRIBE_WORKER, RpcSubscribeWorkerRequest, RpcWorkerExt
+from .._gen.serve_options import CheckedServeOptions
 from .calls import Enlistment, Rpc, calls_in
 from .invocation import Invocation, RpcHandler
 
@@ -28,14 +29,13 @@ RPC_SERVE: Final = replace(RPC_SUBSCRIBE_WORKER, name=SERVE)
 class Worker:
     """Keeps a registration in every session, and runs the handlers of its calls."""
 
-    def __init__(self, engine: Engine, pattern: str, handler: RpcHandler, concurrency: int, attachments: bool) -> None:
+    def __init__(self, engine: Engine, pattern: str, handler: RpcHandler, options: CheckedServeOptions) -> None:
         self.pattern = pattern
-        self.concurrency = concurrency
+        self.options = options
         self.enlistments: set[Enlistment] = set()
         self.supervised: Supervised = Supervised(engine)
         self._engine = engine
         self._handler = handler
-        self._attachments = attachments
         self._context = copy_context()
         self._running: set[Invocation] = set()
         self._keeping: asyncio.Task[None] | None = None
@@ -68,7 +68,10 @@ class Worker:
         calls_in(session).check_support()
         ext = RpcWorkerExt(cancellation=True)
         request = RpcSubscribeWorkerRequest(
-            pattern=self.pattern, max_concurrent=self.concurrency, ext=ext, attachments=self._attachments or None
+            pattern=self.pattern,
+            max_concurrent=self.options.concurrency,
+            ext=ext,
+            attachments=self.options.attachments or None,
         )
         await session.exchange(RPC_SERVE, request, labelled=labelled)
 
@@ -117,7 +120,7 @@ class Worker:
             invocation.ended(task)
             self.settle()
 
-        if self._closed or len(self._running) >= self.concurrency:
+        if self._closed or len(self._running) >= self.options.concurrency:
             return False
         self._running.add(invocation)
         asyncio.create_task(invocation.run(self._handler), context=self._context.copy()).add_done_callback(ended)
@@ -150,3 +153,46 @@ class Worker:
         self._closed = True
         for invocation in self._running:
             invocation.cancel()
+
+
+class RpcWorker:
+    """Serves the calls of a pattern, in every session of its client, until it is drained or closed.
+
+    The end of `async with` drains it, and closes it when that is cancelled.
+
+    If an expired JWT closes the client while nobody is in `drain` or `run_until_signal`, the block is cancelled and
+    raises AuthError. A block in a generator, such as a web server's lifespan, keeps running and raises it at its end.
+    """
+
+    def __init__(self, worker: Worker) -> None:
+        self.pattern: str = worker.pattern
+        """What is served."""
+        self._worker = worker
+
+    async def drain(self) -> None:
+        """Ends the worker in order: it gets no new calls, and those that it has are finished.
+
+        When this is cancelled, the handlers continue until `aclose`. It raises `auth.rejected` if an expired JWT has
+        closed the client.
+        """
+        with self._worker.supervised.draining():
+            await self._worker.finish()
+
+    async def aclose(self) -> None:
+        """Ends the worker at once: its handlers are cancelled, and their calls fail with `rpc.worker_not_found`.
+
+        It does not wait for the handlers.
+        """
+        self._worker.close()
+        self._worker.supervised.mark_observed()
+
+    async def __aenter__(self) -> RpcWorker:
+        await self._worker.supervised.__aenter__()
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        try:
+            await self._worker.supervised.__aexit__(*_)
+            await self.drain()
+        finally:
+            self._worker.close()

@@ -35,7 +35,7 @@ class ScheduleClient(ScheduleMethods):
     def subscribe(self, selector: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:
         """Yields the occurrences whose routes match a selector such as `schedule://acme/**`, with the payload as body.
 
-        The subscription is restored and has gaps, like one to notices; an occurrence in a gap does not come again.
+        The subscription is restored and has gaps, like one to notices; an occurrence in a gap is not redelivered.
         """
         buffer = SUBSCRIPTION_BUFFER if buffer is None else buffer
         return Opening(subscribe(self._engine, OCCURRENCES, selector, buffer))

@@ -4,26 +4,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime, timedelta
 from functools import partial
-from typing import Any, Final
+from typing import Final
 
+from .._base.awaiting import check_async
 from .._base.clock import Seconds
 from .._base.failures import naming
 from .._base.inherited import listing_inherited
 from .._base.opening import Opening
 from .._core.engine import Engine
-from .._core.method import Instant, encode_items
 from .._core.session import check
 from .._durable.records import StreamEntry
 from .._gen import stream as wire
+from .._gen import stream_signatures as generated
 from .._gen.bounds import STREAM_CONSUMER_WAIT_SECS_MAX
-from .._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION
+from .._gen.consume_options import CheckedConsumeOptions
 from .._gen.queue import QUEUE_ENQUEUE
-from .._gen.stream_methods import StreamConsumerOrder, StreamConsumerStart, StreamMethods
-from .._queue.client import QueueClient, consumer_terms
+from .._gen.read_options import ReadOptions
+from .._gen.stream_consume_options import StreamConsumeOptions, to_consume_options, to_stream_create_consumer_options
+from .._queue.client import QueueClient
 from .._queue.consumer import QueueConsumer, QueueHandler
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import payloads_of
@@ -70,7 +70,7 @@ class StreamWriter:
         return self._offset
 
     async def append(self, *entries: StreamEntry) -> int:
-        """Is `StreamClient.append`, and raises `stream.concurrency_conflict` unless the log is at the offset.
+        """Appends like `StreamClient.append`, or raises `stream.concurrency_conflict` if the log is at another offset.
 
         Only a success moves the writer. So records whose outcome is unknown can be appended again without being stored
         twice: for the only writer of a log, unless it is buffered, the conflict then means that they were stored the
@@ -82,7 +82,7 @@ class StreamWriter:
 
 
 @listing_inherited
-class StreamClient(StreamMethods):
+class StreamClient(generated.StreamClient):
     """Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`."""
 
     async def append(
@@ -105,119 +105,29 @@ class StreamClient(StreamMethods):
         buffered = False if buffered is None else buffered
         return StreamWriter(self._engine, route, offset, buffered)
 
-    def read(
-        self,
-        selector: str,
-        *,
-        cursor: str | None = "",
-        from_: int | None = 0,
-        types: Sequence[str] | None = None,
-        except_types: Sequence[str] | None = None,
-        type_prefix: str | None = None,
-        page_size: int | None = None,
-        from_end: bool | None = False,
-        since: datetime | None = None,
-        data_id: int | None = None,
-        fail_on_removed: bool | None = False,
-        skip_removed: bool | None = False,
-    ) -> StreamReader:
-        """Returns a reader that ends behind the last record of the logs that match a selector: `stream://acme/orders/*`.
+    def _read(self, selector: str, options: ReadOptions) -> StreamReader:
+        """Returns a reader that ends after the last record of the logs that match a selector: `stream://acme/orders/*`.
 
-        The type of a record is one of types, none of except_types, and begins with type_prefix; an empty one of these
-        is no condition. It asks for at most page_size items at a time. Nothing is checked or sent before a loop.
+        Nothing is checked or sent before a loop. A record must meet every condition on its type. Give only one of
+        cursor, from_, from_end and since, which needs a time zone.
 
         A reader without a position starts at the first record that exists. From then on, and from a given position, it
         gets every record or an error: `stream.records_removed` at records that were removed before it read them, and
         `stream.log_replaced` if the broker's data was restored or replaced, or the position is beyond the end.
-
-        cursor: Continues at the stored `cursor` of a record or a reader of the same selector. The empty string is no
-        position, and a decimal number is from_. Give only one of cursor, from_, from_end and since.
-        from_: A position of the same selector; for one log, the offset of the first record. A number alone cannot tell
-        that restored data has grown past it again, so store a cursor.
-        from_end: Starts after the last record that is stored when the first loop begins.
-        since: Starts at the first record that was stored at or after this time, which needs a time zone.
-        data_id: The identity of the data that from_ belongs to. A cursor includes it.
-        fail_on_removed: Also fails a reader without a position, if the oldest records were removed.
-        skip_removed: Skips removed records and logs a warning, instead of failing.
         """
-        from_ = 0 if from_ is None else from_
-        from_end = False if from_end is None else from_end
-        fail_on_removed = False if fail_on_removed is None else fail_on_removed
-        reading = Reading(
-            selector=selector,
-            cursor="" if cursor is None else cursor,
-            from_=from_,
-            types=types,
-            except_types=except_types,
-            type_prefix=type_prefix,
-            page_size=page_size,
-            from_end=from_end,
-            since=since,
-            data_id=data_id,
-            fail_on_removed=fail_on_removed,
-            skip_removed=bool(skip_removed),
-            follow=False,
-        )
+        reading = Reading(selector, options, follow=False)
         return StreamReader(self._engine, reading, reading.first)
 
-    def follow(
-        self,
-        selector: str,
-        *,
-        cursor: str | None = "",
-        from_: int | None = 0,
-        types: Sequence[str] | None = None,
-        except_types: Sequence[str] | None = None,
-        type_prefix: str | None = None,
-        page_size: int | None = None,
-        from_end: bool | None = False,
-        since: datetime | None = None,
-        data_id: int | None = None,
-        fail_on_removed: bool | None = False,
-        skip_removed: bool | None = False,
-    ) -> StreamReader:
-        """Is `read` with a reader that waits for further records.
+    def _follow(self, selector: str, options: ReadOptions) -> StreamReader:
+        """Returns a reader like that of `read`, which also waits for further records.
 
-        It misses and repeats none, also over reconnects and restarts of the broker, and ends only with an error (S-62).
+        It misses and repeats none, even across reconnects and restarts of the broker, and ends only with an error.
         """
-        from_ = 0 if from_ is None else from_
-        from_end = False if from_end is None else from_end
-        fail_on_removed = False if fail_on_removed is None else fail_on_removed
-        reading = Reading(
-            selector=selector,
-            cursor="" if cursor is None else cursor,
-            from_=from_,
-            types=types,
-            except_types=except_types,
-            type_prefix=type_prefix,
-            page_size=page_size,
-            from_end=from_end,
-            since=since,
-            data_id=data_id,
-            fail_on_removed=fail_on_removed,
-            skip_removed=bool(skip_removed),
-            follow=True,
-        )
+        reading = Reading(selector, options, follow=True)
         return StreamReader(self._engine, reading, reading.first)
 
-    def consume(
-        self,
-        selector: str,
-        queue: str,
-        handler: QueueHandler,
-        *,
-        order: StreamConsumerOrder | None = None,
-        start: StreamConsumerStart | None = None,
-        since: Instant | None = None,
-        types: Iterable[str] | None = (),
-        except_types: Iterable[str] | None = (),
-        type_prefix: str | None = "",
-        window: int | None = 0,
-        concurrency: int | None = QUEUE_CONCURRENCY,
-        reservation: Seconds | timedelta | None = QUEUE_RESERVATION,
-        prefetch: int | None = 0,
-        timeout: Seconds | timedelta | None = None,
-        traces: bool | None = True,
+    def _consume(
+        self, selector: str, queue: str, handler: QueueHandler, options: StreamConsumeOptions
     ) -> Opening[QueueConsumer]:
         """Handles each record of the logs that match a selector as a job of a queue, which replicas can share.
 
@@ -235,44 +145,22 @@ class StreamClient(StreamMethods):
         `fitz-offset`, `fitz-time` and, if the record has them, `fitz-type` and `fitz-metadata` (base64). Metadata above
         2 KiB is replaced by `fitz-metadata-size`.
 
-        order, start, since, types, except_types, type_prefix, window: As for `create_consumer`. By default it begins at
-        the oldest record, and the jobs of each log run one at a time, in order.
-        concurrency, reservation, prefetch, timeout, traces: As for `QueueClient.consume`.
+        By default it begins at the oldest record, and the jobs of each log run one at a time, in order.
         """
-        types = () if types is None else types
-        except_types = () if except_types is None else except_types
-        type_prefix = "" if type_prefix is None else type_prefix
-        window = 0 if window is None else window
-        concurrency = QUEUE_CONCURRENCY if concurrency is None else concurrency
-        reservation = QUEUE_RESERVATION if reservation is None else reservation
-        prefetch = 0 if prefetch is None else prefetch
 
         async def begin() -> QueueConsumer:
             with naming(wire.STREAM_CREATE_CONSUMER, selector):
                 check(QUEUE_ENQUEUE, queue)
-                consumer_terms(queue, handler, concurrency, reservation, prefetch, timeout)
-                definition: dict[str, Any] = {
-                    "order": order,
-                    "start": start,
-                    "since": since,
-                    "types": tuple(encode_items("types", types)),
-                    "except_types": tuple(encode_items("except_types", except_types)),
-                    "type_prefix": type_prefix,
-                    "window": window,
-                }
+                check_async(handler)
+                handling = to_consume_options(options)
+                handling["attachments"] = True
+                CheckedConsumeOptions(handling)  # an invalid option must create nothing
+                definition = to_stream_create_consumer_options(options)
                 create = partial(self.create_consumer, queue, selector, **definition)
                 watch = partial(self.watch_consumer, queue, selector, **definition)
                 first = await ensure_consumer(self._engine, create, lambda: watch(0))
-            consumer = await QueueClient(self._engine).consume(
-                queue,
-                only_declared(definition["types"], handler),
-                concurrency=concurrency,
-                reservation=reservation,
-                prefetch=prefetch,
-                timeout=timeout,
-                traces=traces,
-                attachments=True,
-            )
+            declared = only_declared(definition["types"], handler)
+            consumer = await QueueClient(self._engine).consume(queue, declared, **handling)
             start_watch(consumer, lambda receipt: watch(STREAM_CONSUMER_WAIT_SECS_MAX, receipt=receipt), first)
             return consumer
 

@@ -21,7 +21,7 @@ def start_check(handle: QueueConsumer) -> None:
 
 
 async def check(consumer: Consumer) -> None:
-    engine, queue = consumer.engine, consumer.terms.selector
+    engine, queue = consumer.engine, consumer.selector
     while True:
         try:
             await StreamMethods(engine).consumer_info(queue)

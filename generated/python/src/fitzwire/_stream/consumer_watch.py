@@ -56,7 +56,7 @@ async def watch_forever(consumer: Consumer, watch: Watch, receipt: bytes) -> Non
                 consumer.fail(error)
                 return
             if error.code.startswith(("stream.", "storage.")):
-                event = FitzEvent(name="fitz.queue.request_failed", route=consumer.terms.selector, error=error)
+                event = FitzEvent(name="fitz.queue.request_failed", route=consumer.selector, error=error)
                 consumer.reporter.report(event)
             await sleep(engine.clock, engine.delay(GAP_BACKOFF, failures))
             failures += 1

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from enum import IntEnum
@@ -17,11 +17,11 @@ from .._base.pattern import WILDCARDS
 from .._base.telemetry import note_received
 from .._core.engine import Engine
 from .._core.method import EPOCH, SECOND_MS, encode_instant
-from .._core.options import check_number
 from .._core.session import encode
 from .._durable.headers import decode_headers
 from .._gen import stream as wire
 from .._gen.bounds import STREAM_FETCH_WAIT_MS_MAX, STREAM_READ_ITEMS_MAX
+from .._gen.read_options import CheckedReadOptions, ReadOptions
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import Payloads, body_of, payloads_of
 from .cursor import Scope, parse_cursor
@@ -136,69 +136,57 @@ async def with_payloads(engine: Engine, record: StreamRecord, payloads: Payloads
     return replace(record, body=body, attachment=payloads.attachment)
 
 
-@dataclass(slots=True, kw_only=True)
 class Reading:
     """What a reader was asked for, and what its loops have learned of the broker's data."""
 
-    selector: str
-    cursor: str
-    from_: int
-    types: Sequence[str] | None
-    except_types: Sequence[str] | None
-    type_prefix: str | None
-    page_size: int | None
-    from_end: bool
-    since: datetime | None
-    data_id: int | None
-    fail_on_removed: bool
-    skip_removed: bool
-    follow: bool
-
-    first: int = 0
-    """The position of from_ or the cursor."""
-    horizon: int | None = None
-    """Removed records below it are skipped (S-65). A reader without a position learns it from its first reply."""
-    mistake: FitzError | None = None
-    """Why the options name no single place to start at. A loop raises it."""
-    start: int | None = None
-    """The position that from_end or since has turned out to be."""
-    known_end: int = 0
-    """The largest end that the broker has reported."""
-    removals: Removals = field(default_factory=Removals)
-
-    def __post_init__(self) -> None:
-        self.first = self.from_
+    def __init__(self, selector: str, options: ReadOptions, *, follow: bool) -> None:
+        self.selector: str = selector
+        self.follow: bool = follow
+        self.first: int = options.get("from_") or 0
+        """The position of from_ or the cursor."""
+        self.data_id: int | None = options.get("data_id")
+        """The identity of the broker's data, from an option or from the last reply."""
+        self.horizon: int | None = None
+        """Removed records below it are skipped (S-65). A reader without a position learns it from its first reply."""
+        self.start: int | None = None
+        """The position that from_end or since has turned out to be."""
+        self.known_end: int = 0
+        """The largest end that the broker has reported."""
+        self.removals: Removals = Removals()
+        self.invalid: FitzError | None = None
+        """Why the options are invalid. A loop raises it, and `options` must not be read."""
+        self._cursor = options.get("cursor")
         try:
-            self._find_start()
+            self.options: CheckedReadOptions = CheckedReadOptions(options)
+            self._find_start(self.options)
         except FitzError as error:
-            self.mistake = error
+            self.invalid = error
 
-    def _find_start(self) -> None:
-        check_number("from_", self.from_, 0, None)
-        if (self.from_ > 0) + (self.cursor != "") + bool(self.from_end) + (self.since is not None) > 1:
+    def _find_start(self, options: CheckedReadOptions) -> None:
+        if (options.from_ > 0) + (options.cursor != "") + options.from_end + (options.since is not None) > 1:
             raise invalid("give only one of cursor, from_, from_end and since")
-        if self.fail_on_removed and self.skip_removed:
+        if options.fail_on_removed and options.skip_removed:
             raise invalid("give only one of fail_on_removed and skip_removed")
-        if self.cursor != "":
-            if self.data_id:
+        if options.cursor != "":
+            if options.data_id:
                 raise invalid("give only one of cursor and data_id: a cursor includes the identity of the data")
-            scope, self.first = parse_cursor(self.cursor, self.selector)
+            scope, self.first = parse_cursor(options.cursor, self.selector)
             self.data_id = scope.data_id
-        if self.first or self.data_id or self.from_end or self.fail_on_removed:
+        if self.first or self.data_id or options.from_end or options.fail_on_removed:
             self.horizon = 0
 
     def cursor_at(self, position: int) -> str:
-        if self.cursor and not self.data_id:
-            return self.cursor
+        if self._cursor and not self.data_id:
+            return self._cursor
         return Scope(self.selector, self.data_id or 0).cursor(position)
 
     def fails_at(self, position: int) -> bool:
         """Whether a FETCH from a position must fail at a removed record."""
-        return not self.skip_removed and self.horizon is not None and position >= self.horizon
+        return not self.options.skip_removed and self.horizon is not None and position >= self.horizon
 
     def until(self, position: int, goal: int | None) -> int | None:
         """Returns where a FETCH must stop. One that skips removed records does so only up to the horizon."""
-        if self.skip_removed or self.horizon is None or position >= self.horizon:
+        if self.options.skip_removed or self.horizon is None or position >= self.horizon:
             return goal
         return self.horizon if goal is None else min(self.horizon, goal)
 
@@ -215,16 +203,15 @@ class Reading:
 
     def request(self) -> wire.StreamFetchRequest:
         """Returns a FETCH without its position, or raises what is wrong with the selector or the options."""
-        if self.mistake is not None:
-            raise changed(self.mistake)
-        limit = STREAM_READ_ITEMS_MAX if self.page_size is None else self.page_size
+        if self.invalid is not None:
+            raise changed(self.invalid)
         request = wire.StreamFetchRequest(
             selector=self.selector,
             position=self.first,
-            limit=check_number("page_size", limit, 1, STREAM_READ_ITEMS_MAX),
+            limit=self.options.page_size or STREAM_READ_ITEMS_MAX,
             filter=self._filter(),
             wait=STREAM_FETCH_WAIT_MS_MAX if self.follow else 0,
-            data_id=check_number("data_id", self.data_id or 0, 0, None) or None,
+            data_id=self.data_id or None,
             known_end=self.first,
             fail_on_removed=self.fails_at(self.first),
         )
@@ -233,20 +220,18 @@ class Reading:
 
     def locating(self) -> wire.StreamLocateRequest | None:
         """Returns the LOCATE that must come before the first FETCH, if any."""
-        if self.start is not None or not (self.from_end or self.since is not None):
+        if self.start is not None or not (self.options.from_end or self.options.since is not None):
             return None
-        since = None if self.since is None else encode_instant("since", self.since)
+        since = None if self.options.since is None else encode_instant("since", self.options.since)
         return wire.StreamLocateRequest(selector=self.selector, since=since)
 
     def _filter(self) -> bytes | None:
-        if isinstance(self.types, str) or isinstance(self.except_types, str):
-            raise invalid("types and except_types must be sequences of strings, not a string")
         clauses: list[wire.StreamCondition] = []
-        if self.types:
-            clauses.append(wire.StreamConditionAnyOf(choices=tuple(wire.StreamChoice(text=one) for one in self.types)))
-        clauses += [wire.StreamConditionDifferent(text=one) for one in self.except_types or ()]
-        if self.type_prefix:
-            clauses.append(wire.StreamConditionStartsWith(text=self.type_prefix))
+        if types := self.options.types:
+            clauses.append(wire.StreamConditionAnyOf(choices=tuple(wire.StreamChoice(text=one) for one in types)))
+        clauses += [wire.StreamConditionDifferent(text=one) for one in self.options.except_types]
+        if self.options.type_prefix:
+            clauses.append(wire.StreamConditionStartsWith(text=self.options.type_prefix))
         try:
             return CONDITIONS.encode(wire.StreamConditions(clauses=tuple(clauses))) if clauses else None
         except ValueError as error:
@@ -256,7 +241,7 @@ class Reading:
 class StreamReader:
     """Reads the logs of a selector in one order, with `async for`. It runs one loop at a time.
 
-    Every loop goes on from the position, also after one that was left, was cancelled or has failed.
+    Every loop continues from the position, also after one that was left, was cancelled or has failed.
     """
 
     def __init__(self, engine: Engine, reading: Reading, position: int) -> None:
@@ -266,7 +251,7 @@ class StreamReader:
 
     @property
     def position(self) -> int:
-        """Where the reader goes on: behind the last record that it has yielded, and what it has passed over since.
+        """Where the reader continues: after the last record that it has yielded or skipped.
 
         To continue there later, store `cursor`.
         """

@@ -13,20 +13,17 @@ import fitzwire
 
 from .. import _shutdown
 from .._base.clock import Seconds
+from .._base.inherited import listing_inherited
 from .._base.trap import is_in_signal_handler, trapping
-from .._client import ClientStats, engine_of
-from .._commit.client import Commit
-from .._core.engine import ConnStatus, Engine
+from .._client import engine_of
+from .._core.engine import Engine
 from .._core.holders import ENCLOSING
 from .._core.options import GivenOptions, Options
 from .._core.supervisor import Supervisor
-from .._durable.levels import Level
 from .._gen.blocking import GeneratedDomains
 from .._queue.outbox_sender import Outboxes
 from .._signals import SignalDrain
-from .._transfer.attachment import Attachment, Content
 from ._connection import Connection
-from ._items import Items
 from ._kv import KvClient
 from ._lease import LeaseClient
 from ._loop import Background
@@ -53,6 +50,7 @@ def sparing_interrupted(shut_down: ShutDown, time: Callable[[Engine], Seconds]) 
     return spare
 
 
+@listing_inherited
 class Client(GeneratedDomains):
     """A connection to a broker that reconnects until it is closed. `connect` makes it.
 
@@ -69,35 +67,6 @@ class Client(GeneratedDomains):
         self.queue: QueueClient = QueueClient(connection)
         self.stream: StreamClient = StreamClient(connection)
         self.schedule: ScheduleClient = ScheduleClient(connection)
-
-    @property
-    def status(self) -> ConnStatus:
-        """The current state."""
-        return self._connection.get(lambda client: client.status)
-
-    def status_changes(self) -> Items[ConnStatus]:
-        """Yields the current state and then every change, until the client is closed."""
-        return self._connection.items(lambda client: client.status_changes())
-
-    def stats(self) -> ClientStats:
-        """Returns the counts of requests, leases and subscriptions in this process."""
-        return self._connection.get(lambda client: client.stats())
-
-    def commit(self, commit: Commit) -> list[int]:
-        """Stores all parts of a commit or none, and returns one result for each part once they are durable."""
-        return self._connection.run(lambda client: client.commit(commit))
-
-    def upload(self, route: str, source: Content) -> Attachment:
-        """Stores a payload of any size from bytes, a binary file or an iterable of bytes. Another thread reads it."""
-        return self._connection.run(lambda client: client.upload(route, source))
-
-    def download(self, attachment: Attachment) -> Items[bytes]:
-        """Yields the content of an attachment in blocks. Closing the iterator cancels the transfer."""
-        return self._connection.items(lambda client: client.download(attachment))
-
-    def sync(self, level: Level) -> None:
-        """Waits until every write that has succeeded so far, including buffered ones, has reached a level."""
-        self._connection.run(lambda client: client.sync(level))
 
     def run_until_signal(self) -> None:
         """Lets the client's consumers and workers run until SIGTERM or Ctrl-C, then drains the client and returns.
@@ -127,7 +96,7 @@ class Client(GeneratedDomains):
         Background.current().wait(lambda: self._connection.finish(shut_down), timeout)
 
     def close(self) -> None:
-        """Releases every lease, flushes the outboxes and ends the session, within the close timeout.
+        """Releases every lease, sends the outboxes' messages and ends the session, within the close timeout.
 
         If another thread is in the `with` block of a lease or a held key, its `state` becomes "lost" first. The release
         follows when the block has ended, or with a warning after a quarter of the close timeout.

@@ -6,9 +6,10 @@ import asyncio
 import warnings
 from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import fields
+from datetime import timedelta
 from typing import Any, Generic, TypeVar
 
-from .._base.clock import Scope
+from .._base.clock import Scope, Seconds
 from .._base.failures import failure
 from .._base.threads import in_thread
 from .._client import Client, connect
@@ -17,6 +18,7 @@ from ._items import Items
 from ._loop import Background, Undo
 
 T = TypeVar("T")
+R = TypeVar("R")
 
 
 class Connection:
@@ -121,3 +123,12 @@ class Handle(Generic[T]):
     def __init__(self, inner: T) -> None:
         self._inner = inner
         self._loop = Background.current()
+
+    def _run(self, work: Callable[[T], Awaitable[R]], timeout: Seconds | timedelta | None = None) -> R:
+        return self._loop.wait(lambda: work(self._inner), timeout)
+
+    def _get(self, read: Callable[[T], R]) -> R:
+        return self._loop.get(lambda: read(self._inner))
+
+    def _items(self, source: Callable[[T], AsyncIterator[R]]) -> Items[R]:
+        return Items(self._loop, self._get(source))

@@ -15,19 +15,21 @@ from typing import Any, Final, TypeAlias, TypeVar, overload
 
 from .._base.clock import Seconds
 from .._base.error import FitzError
+from .._base.inherited import listing_inherited
 from .._base.threads import Work, in_thread, work_for
+from .._gen import blocking_flow_signatures as generated
 from .._gen.queue_methods import QueueParent
+from .._gen.step_options import StepOptions
 from .._queue.scope.closures import Closure
 from .._queue.scope.errors import Exited
 from .._queue.scope.run import Run
 from .._queue.scope.values import FlowSignal, StepJob
 from .._values.codec import Kind
 from ._connection import Handle
+from ._handlers import FlowFunction
 from ._loop import Background, Call
 
 T = TypeVar("T")
-
-FlowFunction: TypeAlias = Callable[[], T]
 
 Start: TypeAlias = Callable[[Callable[[], Any]], asyncio.Future[Any]]
 """Starts a function in some thread."""
@@ -73,7 +75,8 @@ def awaiting(start: Start, fn: Callable[..., object]) -> Callable[..., Any]:
     return run if callable(fn) else fn  # the scope rejects the latter
 
 
-class Flow(Handle[Run]):
+@listing_inherited
+class Flow(generated.Flow, Handle[Run]):
     """The blocking form of `fitzwire.Flow`.
 
     A suspension, an outage or a full queue raises a `BaseException`, which the block must let pass. Other threads may
@@ -94,16 +97,7 @@ class Flow(Handle[Run]):
         """
         return TRY_CANCELLED.get(self._cancelled)
 
-    def step(
-        self,
-        name: str,
-        fn: FlowFunction[T],
-        type: Kind[T] | None = None,
-        *,
-        attempts: int | None = None,
-        timeout: Seconds | timedelta | None = None,
-        added: bool | None = False,
-    ) -> T:
+    def _step(self, name: str, fn: FlowFunction[T], type: Kind[T] | None = None, *, options: StepOptions) -> T:
         """Returns a step's stored value, after calling fn if there is none: see `fitzwire.Flow.step`.
 
         fn runs in this thread. With a timeout it runs in another one, and should check `cancelled`.
@@ -114,9 +108,8 @@ class Flow(Handle[Run]):
         closure = Closure(name, fn)
 
         def call(here: Start, ordered: bool) -> Awaitable[T]:
-            return self._inner.step(
-                name, awaiting(in_thread if timeout else here, fn), closure, type, attempts, timeout, added, ordered
-            )
+            start = in_thread if options.get("timeout") else here
+            return self._inner.step(name, awaiting(start, fn), closure, type, options, ordered)
 
         return self._serve(call)
 
@@ -164,7 +157,7 @@ class Flow(Handle[Run]):
     def first(
         self, names: Iterable[str], timeout: Seconds | timedelta | None = None, *, type: Kind[T] | None = None
     ) -> FlowSignal[Any] | None:
-        """Is `wait` for whichever of several names is done first. The others remain for later waits."""
+        """Waits like `wait` for whichever of several names is done first. The others remain for later waits."""
         return self._serve(lambda _, ordered: self._inner.first(names, timeout, type, ordered))
 
     def sleep(self, name: str, duration: Seconds | timedelta) -> None:

@@ -11,38 +11,24 @@ from functools import partial
 import fitzwire
 
 from .._base.clock import Seconds
-from .._base.error import FitzError
 from .._base.inherited import listing_inherited
 from .._core.window import Data
-from .._gen.kv_blocking import BlockingKvMethods, BlockingKvTransaction
+from .._gen import blocking_handles as generated
+from .._gen.kv_blocking import BlockingKvMethods
 from ._loop import Background
-from ._tenure import TenureHandle
 
 
-class HeldKey(TenureHandle[fitzwire.HeldKey, FitzError]):
+@listing_inherited
+class HeldKey(generated.HeldKey):
     """A held key, which is kept alive in the background until it is released or lost.
 
     A `with` block releases it at the end. A thread cannot be cancelled, so the block keeps running if the key is lost,
     and `kv.hold_lost` is raised at its end. Check `state` between steps, and fence writes with the version.
     """
 
-    @property
-    def key(self) -> bytes:
-        """The key that is held."""
-        return self._inner.key
-
-    @property
-    def version(self) -> int:
-        """The key's version, which is the fencing token for `Commit.check`."""
-        return self._inner.version
-
-    def set_value(self, value: Data) -> None:
-        """Changes the key's value, and keeps the hold and its `version`. It returns once that is durable."""
-        self._loop.run(lambda: self._inner.set_value(value))
-
 
 @listing_inherited
-class KvTransaction(BlockingKvTransaction):
+class KvTransaction(generated.KvTransaction):
     """A transaction while its block runs. If a write fails, so does the rest, and nothing is committed."""
 
 

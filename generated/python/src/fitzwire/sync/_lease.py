@@ -8,21 +8,21 @@ from typing import Unpack
 import fitzwire
 
 from .._base.clock import Seconds
-from .._base.error import LeaseLost
 from .._base.inherited import listing_inherited
+from .._gen import blocking_handles as generated
 from .._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
 from .._gen.lease_blocking import BlockingLeaseMethods
+from .._gen.observe_options import ObserveOptions
 from .._lease.client import for_block
 from .._lease.list import Cursor, LeaseChange, LeaseEntry, Page
-from .._lease.observer import ObserveOptions
 from ._connection import Connection
 from ._items import Items
 from ._loop import Background
 from ._observer import InventoryObserver
-from ._tenure import TenureHandle
 
 
-class Lease(TenureHandle[fitzwire.Lease, LeaseLost]):
+@listing_inherited
+class Lease(generated.Lease):
     """A held lease, which is renewed in the background until it is released or lost.
 
     A `with` block releases it at the end. A thread cannot be cancelled, so the block keeps running if the lease is
@@ -32,25 +32,6 @@ class Lease(TenureHandle[fitzwire.Lease, LeaseLost]):
     until the broker closes the session, at most for its grace period plus the close timeout. An acquire in that block
     fails with `conn.goaway`. For a lease without a block, see `wait_lost`.
     """
-
-    @property
-    def owner_id(self) -> str:
-        """The logical owner."""
-        return self._inner.owner_id
-
-    @property
-    def fencing_token(self) -> int:
-        """A number that grows with every grant of the route, also across broker restarts."""
-        return self._loop.get(lambda: self._inner.fencing_token)
-
-    @property
-    def broker_lifetime(self) -> str:
-        """Identity of the broker process that granted the lease."""
-        return self._inner.broker_lifetime
-
-    def extend(self, ttl: Seconds | timedelta) -> None:
-        """Replaces the ttl, from now on and for later renewals. It may shorten the lease."""
-        self._loop.run(lambda: self._inner.extend(ttl))
 
 
 class Pager:

@@ -79,7 +79,7 @@ class ManualClock(Clock):
         """Moves the clock forward.
 
         Timers that become due are called before it returns, in the order of their instants, each while the clock is at
-        its instant. Tasks that they wake go on after it has returned.
+        its instant. Tasks that they wake continue after it has returned.
         """
         end = self._now + by
         while self._timers and self._timers[0].due <= end + TICK:

@@ -14,10 +14,10 @@ from fitzwire import Client, Opening, QueueConsumer, QueueMessage
 
 from .._base.awaiting import check_async, not_async
 from .._core.window import Data
+from .._gen import typed_keywords as _options
 from .._queue.scope.values import StepJob, encode_signal
 from .._stream.consumer_check import start_check
 from .._values.codec import Kind, Payload
-from . import _options
 from ._bases import CallBase, KvBase, NoticeBase, QueueBase, StreamBase
 from ._items import Change, Entry, Job, Pair, Published, Record
 from ._jobs import async_handler, check_parameters
@@ -208,7 +208,7 @@ class Stream(StreamBase[Client, T]):
     ) -> Opening[QueueConsumer]:
         """Handles each record as a job of a queue.
 
-        A record that does not decode fails as in `Queue.consume`, and holds up the records that are ordered behind it
+        A record that does not decode fails as in `Queue.consume`, and holds up the records that are ordered after it
         meanwhile. With the handle's `reject_undecodable`, it becomes a dead letter at once.
         """
         deliver = async_handler(handler, self._payload, None, self._reject_undecodable)

@@ -15,15 +15,15 @@ class FitzError(Exception):
     code: ErrorCode
     """What happened, for example `lease.held` or `conn.lost`."""
     retry: Retry
-    """When a failed operation may be tried again."""
+    """When a failed operation may be retried."""
     outcome: Outcome
     """`rejected`: nothing was applied; `unknown`: it may have been applied."""
     text: str
     """The message without operation and code."""
     number: int | None
-    """Number of the code of a refusal by the broker."""
+    """The numeric code of the broker's error response."""
     from_broker: bool
-    """Whether the broker refused; otherwise the SDK found the error by itself."""
+    """Whether the broker rejected the request. Otherwise the SDK detected the error."""
     operation: str | None
     """Operation that failed, for example `lease.acquire`."""
     route: str | None

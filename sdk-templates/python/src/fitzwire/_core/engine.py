@@ -82,7 +82,7 @@ class ConnStatus:
     broker_lifetime: str | None = None
     """Identity of the broker process that the session belongs to."""
     missed: int = 0
-    """Changes that the reader of `status_changes` has missed before this one, because it was behind."""
+    """Changes that the reader of `status_changes` has missed before this one, because it was too slow."""
 
 
 class Engine:

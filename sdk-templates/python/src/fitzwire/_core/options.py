@@ -4,7 +4,7 @@ import os
 import random
 import socket
 import ssl
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import MISSING, dataclass, field, fields
 from datetime import timedelta
 from math import inf
@@ -107,7 +107,7 @@ class Options:
     connect_timeout: Seconds | timedelta = CONNECT_TIMEOUT
     """For one attempt to connect."""
     request_timeout: Seconds | timedelta = REQUEST_TIMEOUT
-    """For one request, time to wait in line for a lease not counted."""
+    """The time limit of one request. The wait for a lease does not count."""
     close_timeout: Seconds | timedelta = SDK_CLOSE_TIMEOUT_MS / 1000
     """For closing the client, the release of its leases included."""
     in_flight: int = IN_FLIGHT
@@ -272,13 +272,31 @@ def check_seconds(name: str, value: Seconds | timedelta, least: int, most: int |
     raise invalid(f"{name} must be whole seconds {limit}, not {value} s")
 
 
-def check_span(name: str, value: Seconds | timedelta, most: Seconds = inf) -> Seconds:
+def check_span(name: str, value: Seconds | timedelta, most: Seconds = inf, *, least: Seconds = 0) -> Seconds:
     """Returns a time in seconds that need not be whole."""
     value = seconds_of(value)
-    if isinstance(value, int | float) and 0 <= value <= most:  # pyright: ignore[reportUnnecessaryIsInstance]
+    if isinstance(value, int | float) and least <= value <= most:  # pyright: ignore[reportUnnecessaryIsInstance]
         return value
-    limit = "at least 0 s" if most == inf else f"from 0 s to {most} s"
+    limit = f"at least {least} s" if most == inf else f"from {least} s to {most} s"
     raise invalid(f"{name} must be {limit}, not {value!r} s")
+
+
+def check_real(name: str, value: float, least: float, most: float | None) -> float:
+    if least <= value <= (inf if most is None else most):
+        return value
+    limit = f"at least {least}" if most is None else f"from {least} to {most}"
+    raise invalid(f"{name} must be {limit}, not {value!r}")
+
+
+def check_bool(name: str, value: bool) -> bool:
+    check_type(name, value, bool)
+    return value
+
+
+def check_word[W: str](name: str, word: W, words: Sequence[str]) -> W:
+    if word in words:
+        return word
+    raise invalid(f"{name} must be one of {', '.join(words)}, not {word!r}")
 
 
 def whole_units(name: str, value: object, unit_ms: int) -> int:

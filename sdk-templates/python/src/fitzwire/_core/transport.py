@@ -34,11 +34,11 @@ class Transport(Protocol):
         ...
 
     def send(self, message: bytes) -> None:
-        """Sends a message behind those before it, and never waits."""
+        """Sends a message after the earlier ones, and never waits."""
         ...
 
     def leave(self) -> None:
-        """Ends the connection in order behind what was sent, so that the broker knows at once."""
+        """Ends the connection gracefully after the messages that were sent, so that the broker knows at once."""
         ...
 
     def close(self) -> None:

@@ -34,7 +34,7 @@ HINTS: Final = Source(wire.KV_FEED, decoders(wire.KV_NOTIFY, KV_ROUTES))
 class KvClient(KvMethods):
     """Reads and changes keyspaces, one for each route such as `kv://acme/config/web`.
 
-    Keys and values are any bytes, and keys are ordered by them. Both are copied, a text as UTF-8. A value has at most
+    Keys and values are any bytes, and keys are ordered by them. Both are copied, a string as UTF-8. A value has at most
     `body_max` bytes.
     """
 
@@ -53,8 +53,8 @@ class KvClient(KvMethods):
         request timeout. After an error with the outcome `unknown`, and after a cancellation at the end of the block,
         the transaction may have been committed. After any other error it was not.
 
-        The success follows the flush, so that no crash takes the commit back. With buffered it comes before; a crash
-        may then take back the commits of the last storage_flush_ms, each as a whole.
+        The commit returns after fsync, so that no crash loses it. With buffered it returns earlier, and a crash may
+        then lose the commits of the last storage_flush_ms, each as a whole.
         """
         buffered = False if buffered is None else buffered
         with transacting(self._engine, KV_UPDATE, route) as transaction:
@@ -150,7 +150,7 @@ class KvClient(KvMethods):
         reverse: bool | None = False,
         page_size: int | None = None,
     ) -> AsyncGenerator[KvPair, None]:
-        """Is `KvTransaction.scan` in a view of its own: what others write meanwhile is not seen.
+        """Yields pairs like `KvTransaction.scan`, in a view of its own that does not see later writes.
 
         The view lasts until a read is cancelled or the generator is exhausted, closed or dropped, at most for
         kv_tx_age_ms.
@@ -167,13 +167,12 @@ class KvClient(KvMethods):
 
         The subscription is restored and has gaps, like one to notices.
         """
-        buffer = SUBSCRIPTION_BUFFER if buffer is None else buffer
         return Opening(subscribe(self._engine, HINTS, pattern, buffer))
 
     def watch_prefix(self, route: str, prefix: Data) -> AsyncGenerator[list[KvChange], None]:
         """Yields the keys of a route that have a prefix: first all of them, then after a commit those that differ.
 
-        They are in the order of keys. Commits that follow each other closely may come as one. It goes on over
+        They are in the order of keys. Commits that follow each other closely may come as one. It continues across
         reconnects and restarts, until an error, a cancelled read, or until the generator is closed or dropped.
 
         It keeps the prefix in memory, at most obs_view_items_max keys, and receives only what has changed. It rereads
@@ -194,8 +193,8 @@ class KvClient(KvMethods):
         """Waits until a key is absent, inserts it, and keeps it alive until it is released.
 
         Await it, or hold the key for the time of a block with `async with`. Unlike a lease, a held key outlasts
-        reconnects, restarts and failovers that are shorter than its remaining time. A cancelled call leaves no key
-        behind. Key and value must fit one request of 64 KiB. It raises `kv.busy` if the broker gives no other answer
+        reconnects, restarts and failovers that are shorter than its remaining time. A cancelled call does not leave the
+        key held. Key and value must fit one request of 64 KiB. It raises `kv.busy` if the broker gives no other answer
         for the request timeout.
 
         ttl: How long the key stays if this client falls silent, from 1 s to an hour (kv_hold_ms_max).

@@ -197,7 +197,7 @@ class HeldKey(TenureHandle[FitzError]):
     key, or if this client is closed or loses its write access.
 
     As a context manager it is released at the end of the block. When the key is lost, the block is cancelled and the
-    error raised in its place; with `on_lost="signal"` the block continues and the error is raised at its end.
+    error is raised instead; with `on_lost="signal"` the block continues and the error is raised at its end.
     A client that closes or drains signals the loss in the same way, but keeps the key until the block has ended: see
     `Client.aclose`.
     """

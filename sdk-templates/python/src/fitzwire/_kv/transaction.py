@@ -42,8 +42,8 @@ class KvTransaction:
     """A transaction while its block runs. Its operations run one after the other.
 
     `put`, `delete` and `delete_range` return when the request is sent, so that many of them cost one round trip. When a
-    write fails or is cancelled, the operations behind it and the end of the block fail, also when the block has caught
-    the error, and nothing is committed (K-32).
+    write fails or is cancelled, the operations after it and the end of the block fail, also when the block has caught
+    the error, and nothing is committed.
     """
 
     def __init__(self, transaction: Transaction, id: int) -> None:
@@ -75,12 +75,12 @@ class KvTransaction:
             await self._put(key, value, None)
 
     async def put_attachment(self, key: Data, value: Data, attachment: Attachment) -> None:
-        """Is `put` with a payload from `Client.upload`."""
+        """Sets the value of a key like `put`, with a payload from `Client.upload`."""
         with self._tx.writing():
             await self._put(key, value, check_attachment(attachment))
 
     async def put_with_ttl(self, key: Data, value: Data, ttl: Seconds | timedelta) -> None:
-        """Is `put` for a key that expires ttl after the commit. It is rounded up to milliseconds, and zero is none."""
+        """Sets a key that expires ttl after the commit. The ttl is rounded up to milliseconds. Zero means never."""
         with self._tx.writing():
             await self._put(key, value, None, ttl_ms(ttl))
 
@@ -90,11 +90,11 @@ class KvTransaction:
         await self._tx.write(wire.KV_PUT, request, partial(upload_large_value, self._engine, wire.KV_PUT, attachment))
 
     async def insert(self, key: Data, value: Data) -> None:
-        """Sets the value of a key that is absent. Otherwise it raises `kv.key_exists`, and the transaction goes on."""
+        """Sets the value of an absent key. Otherwise it raises `kv.key_exists`, and the transaction continues."""
         await self.insert_with_ttl(key, value, 0)
 
     async def insert_with_ttl(self, key: Data, value: Data, ttl: Seconds | timedelta) -> None:
-        """Is `insert` with the time to live of `put_with_ttl`."""
+        """Sets an absent key like `insert`, with the time to live of `put_with_ttl`."""
         with self._tx.writing():
             key, value = bytes_of(key, "key"), bytes_of(value, "value")
             request = wire.KvInsertRequest(tx=self._id, route=self._route, key=key, value=value, ttl=ttl_ms(ttl))
@@ -107,7 +107,7 @@ class KvTransaction:
             await self._tx.write(wire.KV_DELETE, request)
 
     async def delete_range(self, start: Data, end: Data) -> None:
-        """Removes the keys with start <= key < end. The broker refuses a start that is not below the end."""
+        """Removes the keys with start <= key < end. The broker rejects a start that is not below the end."""
         with self._tx.writing():
             start, end = bytes_of(start, "start"), bytes_of(end, "end")
             request = wire.KvDeleteRangeRequest(tx=self._id, route=self._route, start=start, end=end)

@@ -10,18 +10,19 @@ from .._base.failures import is_unsent, naming
 from .._base.inherited import listing_inherited
 from .._base.opening import Opening
 from .._core.holders import Holders
-from .._core.options import check_number, check_owner, check_seconds, check_ttl
+from .._core.options import check_owner, check_seconds, check_ttl
 from .._core.session import check
-from .._core.subscription import BUFFER_MAX
 from .._core.tenure import OnLost, check_on_lost
 from .._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
 from .._gen.lease import LEASE_ACQUIRE, LEASE_SUBSCRIBE
 from .._gen.lease_methods import LeaseMethods
+from .._gen.observe_options import ObserveOptions
+from .._gen.subscribe_options import CheckedSubscribeOptions
 from .acquire import Terms, grant
 from .handle import Held, Lease, Leases
 from .keys import LeaseKey
 from .list import Cursor, LeasePages, Pager
-from .observer import InventoryObserver, ObserveOptions
+from .observer import InventoryObserver
 from .subscription import Subscription, feed
 
 
@@ -60,15 +61,16 @@ class LeaseClient(LeaseMethods):
         auto_renew: bool = True,
         on_lost: OnLost | None = "cancel",
     ) -> Opening[Lease]:
-        """Takes the lease of a concrete route, and waits in line while another owner holds it.
+        """Takes the lease of a concrete route, and waits while another owner holds it.
 
         Await it, or hold the lease for the time of a block with `async with`, which on_lost is for. When the call is
-        cancelled, no lease is left behind. ttl and wait are whole seconds; without auto_renew the lease ends with its
-        ttl unless `extend` is called. Unlike for other options, None does not select its default: it counts as False.
+        cancelled, it does not leave the lease held. ttl and wait are whole seconds; without auto_renew the lease ends
+        with its ttl unless `extend` is called. Unlike for other options, None does not select its default: it counts as
+        False.
 
         Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
-        released or lost (L-99). A wait of more than 30 s is served by asking again, which keeps the place in
-        the wait queue (L-101).
+        released or lost. A wait of more than 30 s is served by asking again, which keeps the position in the wait
+        queue.
 
         While the client leaves a broker that shuts down in order, an acquire waits for the next session. Inside the
         block of a lease that the client is waiting for, it fails with `conn.goaway` instead.
@@ -107,16 +109,15 @@ class LeaseClient(LeaseMethods):
         The subscription ends with SubscriptionLost when a change may have been missed: on a disconnect, when the broker
         ends it, when the reader is too slow and more changes than the buffer holds are unread. It is not restored;
         subscribe and list again, or use an observer, which does both. For a reader that awaits other things between
-        changes, the buffer must hold the largest burst, such as all leases of a worker that dies.
+        changes, the buffer must hold the largest burst, such as all leases of a worker that crashes.
         """
-        buffer = SUBSCRIPTION_BUFFER if buffer is None else buffer
         subscribing = self._subscribe(str(selector), buffer)
         return Opening(self._engine.operation(LEASE_SUBSCRIBE, str(selector), subscribing))
 
     def observe(self, selector: str, **options: Unpack[ObserveOptions]) -> InventoryObserver:
         """Starts an observer, which lives until it is closed.
 
-        It waits for nothing: a bad selector or option raises here, a selector that the broker refuses is reported by
+        It waits for nothing: a bad selector or option raises here, a selector that the broker rejects is reported by
         `ready`.
         """
         return InventoryObserver(self._engine, str(selector), options)
@@ -168,10 +169,10 @@ class LeaseClient(LeaseMethods):
         finally:
             leases.acquiring -= 1
 
-    async def _subscribe(self, selector: str, buffer: int) -> Subscription:
+    async def _subscribe(self, selector: str, buffer: int | None) -> Subscription:
         engine = self._engine
         check(LEASE_SUBSCRIBE, selector)
-        check_number("buffer", buffer, 1, BUFFER_MAX)
+        buffer = CheckedSubscribeOptions({"buffer": buffer}).buffer
         while True:
             registrations = (await engine.ready()).registrations
             watcher, changes = feed(engine, registrations, selector, buffer)

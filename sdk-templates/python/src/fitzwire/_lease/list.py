@@ -34,14 +34,14 @@ T = TypeVar("T")
 class LeaseEntry:
     """One held lease in a listing, a change or an inventory.
 
-    It is data: nothing leads from it to a lease that is held here (L-94).
+    It is only data, and cannot extend or release the lease.
     """
 
     route: str
     owner_id: str
     """Logical owner as its application named it."""
     holder_incarnation: str
-    """Equal for all leases of one live session and different for every other one. It means nothing else (L-13)."""
+    """Equal for all leases of one live session and different for every other one. It means nothing else."""
     acquired_at: datetime
     """Wall clock of the broker at the grant."""
     remaining: float
@@ -73,7 +73,7 @@ class LeaseChange:
 
     route: str
     revision: int
-    """Of the family since this change: the order of changes within one lifetime of the broker (LI-02)."""
+    """The tenant's revision after this change. It orders the changes within one lifetime of the broker."""
     held: LeaseEntry | None
     """Who holds it now; None when it is free."""
 
@@ -92,7 +92,7 @@ LEASE_CHANGES: Final = Source(LEASE_FEED, {LEASE_CHANGED.type: decode_change})
 
 
 Cursor = NewType("Cursor", LeaseCursor)
-"""Where a listing goes on. It belongs to the session, the selector and the snapshot of its listing, and soon ends."""
+"""Where a listing continues. It belongs to the session, the selector and the snapshot of its listing, and soon ends."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -166,7 +166,7 @@ class Pager:
     """A listing that has not begun.
 
     Every loop over it, or over its pages, is a listing of its own, out of one snapshot. A listing that fails never
-    starts again by itself (L-69). After a cancelled read the next one asks for the same page, which fails when the
+    restarts automatically. After a cancelled read the next one asks for the same page, which fails when the
     broker has used up its cursor.
     """
 

@@ -327,7 +327,7 @@ class QueueMessage:
         return self._reserved.delivery.token
 
     async def extend(self, reservation: Seconds | timedelta) -> None:
-        """Lets the reservation expire after so many whole seconds from now on, which may be sooner than before.
+        """Lets the reservation expire after the given whole seconds from now, which may be sooner than before.
 
         So a message that is extended and forgotten is delivered again after that time. In a later session it fails
         with `handle.stale`.
@@ -462,7 +462,7 @@ class QueueMessage:
             await (self._job or reserved).settle(settlement)
 
     async def release(self) -> None:
-        """Makes the message ready again at its place in the queue, without using an attempt."""
+        """Makes the message ready again at its position in the queue, without using an attempt."""
         with naming(wire.QUEUE_SETTLE, self.route):
             await self._settle(QueueOutcome.RELEASE, None, None)
 

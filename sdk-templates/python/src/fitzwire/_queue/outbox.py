@@ -5,7 +5,6 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import Literal, TypeAlias, get_args
 
 from .._base.clock import Seconds
 from .._base.error import FitzError, changed
@@ -17,19 +16,10 @@ from .._core.window import Data
 from .._durable.levels import Level, level_of
 from .._durable.own_key import check_own_key
 from .._durable.propagation import injected, with_headers
-from .._gen.commit import CommitLevel
-from .._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES
+from .._gen.outbox_options import CheckedOutboxOptions, OutboxOptions
 from .._gen.queue_methods import QueueEntry, encode_queue_entry
 from .outbox_batches import OUTBOX, Held
 from .outbox_sender import Outboxes, OutboxSender
-
-OutboxFull: TypeAlias = Literal["block", "fail", "drop"]
-"""What `put` does when an outbox is full: wait for room, raise `request.overload`, or discard the new message."""
-
-OutboxInDoubt: TypeAlias = Literal["resend", "drop"]
-"""What an outbox does when the broker can no longer tell whether it has stored some messages: send them again, at the
-risk of duplicates, or count them as unknown, at the risk of losing them.
-"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -50,39 +40,10 @@ class OutboxCounts:
     """They were sent again after a long outage, and may be in the queue twice. Another count includes them too."""
 
 
-@dataclass(frozen=True, slots=True)
-class OutboxTerms:
-    """The checked options of an outbox."""
-
-    route: str
-    full: OutboxFull
-    level: CommitLevel
-    max_messages: int
-    max_bytes: int
-    in_doubt: OutboxInDoubt
-
-
-def outbox_terms(
-    route: str,
-    full: OutboxFull | None,
-    level: Level | None,
-    max_messages: int | None,
-    max_bytes: int | None,
-    in_doubt: OutboxInDoubt | None,
-) -> OutboxTerms:
-    full = "block" if full is None else full
-    level = "stored" if level is None else level
-    max_messages = OUTBOX_MESSAGES if max_messages is None else max_messages
-    max_bytes = OUTBOX_BYTES if max_bytes is None else max_bytes
-    in_doubt = "resend" if in_doubt is None else in_doubt
+def check_outbox(route: str, options: OutboxOptions) -> CheckedOutboxOptions:
     with naming(OUTBOX, route):
         check(OUTBOX, route)
-        for name, word, words in ("full", full, get_args(OutboxFull)), ("in_doubt", in_doubt, get_args(OutboxInDoubt)):
-            if word not in words:
-                raise invalid(f"{name} must be one of {', '.join(words)}, not {word!r}")
-        check_number("max_messages", max_messages, 1, None)
-        check_number("max_bytes", max_bytes, 1, None)
-        return OutboxTerms(route, full, level_of(level), max_messages, max_bytes, in_doubt)
+        return CheckedOutboxOptions(options)
 
 
 class Outbox:
@@ -94,13 +55,11 @@ class Outbox:
     their count. A program that exits without a close then has the exit status 120.
     """
 
-    def __init__(self, engine: Engine, terms: OutboxTerms) -> None:
+    def __init__(self, engine: Engine, route: str, options: CheckedOutboxOptions) -> None:
         self._engine = engine
-        self._route = terms.route
-        self._full = terms.full
-        self._max_messages = terms.max_messages
-        self._max_bytes = terms.max_bytes
-        self._sender = OutboxSender(engine, terms.route, terms.level, resend=terms.in_doubt == "resend")
+        self._route = route
+        self._options = options
+        self._sender = OutboxSender(engine, route, level_of(options.level), resend=options.in_doubt == "resend")
 
     async def put(self, body: Data) -> int:
         """Copies a message into the outbox and returns its number, from 1, without waiting for the broker.
@@ -110,17 +69,17 @@ class Outbox:
         return await self.put_entry(QueueEntry(body))
 
     async def put_entry(self, entry: QueueEntry) -> int:
-        """Is `put` for a message with options."""
+        """Adds a message with options, like `put`."""
         engine, sender = self._engine, self._sender
         with engine.operating(OUTBOX, self._route, sent=1):
             self._check_open()
             message = self._prepare(entry)
-            while self._full == "block" and not self._has_room(message):
+            while self._options.full == "block" and not self._has_room(message):
                 await sender.changed.wait()
                 self._check_open()
             if self._has_room(message):
                 number = sender.add(message)
-            elif self._full == "fail":
+            elif self._options.full == "fail":
                 raise failure("request.overload", "the outbox is full")
             else:
                 number = 0
@@ -144,8 +103,8 @@ class Outbox:
             raise changed(reason)
 
     def _has_room(self, message: Held) -> bool:
-        held = self._sender.batches
-        return not held or (len(held) < self._max_messages and held.size + message.size <= self._max_bytes)
+        held, options = self._sender.batches, self._options
+        return not held or (len(held) < options.max_messages and held.size + message.size <= options.max_bytes)
 
     async def wait(self, number: int, level: Level) -> None:
         """Waits until a message has reached a level, which must not be above the outbox's.
@@ -174,7 +133,7 @@ class Outbox:
     async def drain(self, timeout: Seconds | timedelta | None = None) -> OutboxCounts:
         """Takes no more messages, waits until all have reached the outbox's level, and returns the counts.
 
-        After the timeout it gives up the rest, which are counted as unknown or unsent. Without a timeout it outwaits
+        After the timeout it abandons the rest, which are counted as unknown or unsent. Without a timeout it outwaits
         any outage. When it is cancelled, the outbox continues to send.
         """
         self._engine.check_process()

@@ -33,7 +33,7 @@ class Overdue:
 
     def add(self, job: Job, message: Reserved) -> None:
         self.jobs[job] = identity(message)
-        if len(self.jobs) == self._consumer.terms.concurrency:
+        if len(self.jobs) == self._consumer.slots:
             self._report_stuck()
 
     def remove(self, job: Job) -> None:
@@ -42,7 +42,7 @@ class Overdue:
 
     def blocks(self, message: Reserved) -> bool:
         """Whether overdue runs of a message hold half of the slots."""
-        return 2 * list(self.jobs.values()).count(identity(message)) >= self._consumer.terms.concurrency
+        return 2 * list(self.jobs.values()).count(identity(message)) >= self._consumer.slots
 
     def retry_unstarted(self, message: Reserved) -> None:
         """Uses an attempt, as one more timeout would, but leaves the last one to a consumer that starts the job."""
@@ -56,8 +56,8 @@ class Overdue:
         self._consumer.outcomes.add(Outcome(message, settlement))
 
     def _report_stuck(self) -> None:
-        engine, terms = self._consumer.engine, self._consumer.terms
-        if terms.stop_when_stuck:
+        engine = self._consumer.engine
+        if self._consumer.options.stop_when_stuck:
             return self._consumer.fail(failure("consumer.stuck", "every handler is overdue"))
-        engine.warn(FitzEvent(name="fitz.queue.stuck", route=terms.selector, count=len(self.jobs)))
+        engine.warn(FitzEvent(name="fitz.queue.stuck", route=self._consumer.selector, count=len(self.jobs)))
         self.alarm.set(engine.clock.now() + QUEUE_STUCK_LOG_INTERVAL)

@@ -215,7 +215,7 @@ class Rpc(Service):
         return bool(self.calls(session).outgoing)
 
     def unsent_max(self) -> int:
-        return sum(worker.concurrency for worker in self.workers) * RPC_RESPONSE_BODY_MAX
+        return sum(worker.options.concurrency for worker in self.workers) * RPC_RESPONSE_BODY_MAX
 
     def ended(self, session: Session, reason: FitzError) -> None:
         if session in self._calls:

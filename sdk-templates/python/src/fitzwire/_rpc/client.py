@@ -8,19 +8,18 @@ from .._base.awaiting import check_async
 from .._base.clock import Seconds
 from .._base.inherited import listing_inherited
 from .._base.opening import Opening
-from .._core.options import check_number, seconds_of
+from .._core.options import seconds_of
 from .._core.session import check
-from .._gen.bounds import RPC_WORKER_CREDIT_MAX
-from .._gen.defaults import RPC_CONCURRENCY
-from .._gen.rpc_methods import RpcMethods
+from .._gen import rpc_signatures as generated
+from .._gen.serve_options import CheckedServeOptions, ServeOptions
 from .._transfer.attachment import Content, Writable
 from .caller import frames
 from .invocation import RpcHandler
-from .worker import RPC_SERVE, Worker
+from .worker import RPC_SERVE, RpcWorker, Worker
 
 
 @listing_inherited
-class RpcClient(RpcMethods):
+class RpcClient(generated.RpcClient):
     """Calls workers and serves calls. A call goes to one worker, at most once."""
 
     async def call(
@@ -33,7 +32,7 @@ class RpcClient(RpcMethods):
         download: Writable | None = None,
         headers: Mapping[str, str] | None = None,
     ) -> bytes:
-        """Returns the answer of one worker of the route, all its frames joined. A text is sent as UTF-8.
+        """Returns the answer of one worker of the route, all its frames joined. A string is sent as UTF-8.
 
         The timeout, by default the request timeout, limits the whole call and is the budget of its handler; the broker
         allows at most its rpc_deadline_ms. Cancelling the task cancels the call.
@@ -65,84 +64,29 @@ class RpcClient(RpcMethods):
         download: Writable | None = None,
         headers: Mapping[str, str] | None = None,
     ) -> AsyncGenerator[bytes, None]:
-        """Is `call` with the frames as they come. Without a timeout it lasts while frames keep coming.
+        """Makes a call like `call`, and yields its frames. Without a timeout it lasts while frames keep coming.
 
         The call is made with the first read. It is cancelled when a read is, or when the generator is closed or
         dropped, as by leaving `async for frame in client.rpc.stream(...)`.
 
-        Nothing slows the worker down. A loop that falls far behind fails with `request.overload`, and the broker fails
-        a call whose connection is too slow for the frames (P-19).
+        Nothing slows the worker down. A loop that is far too slow fails with `request.overload`, and the broker fails
+        a call whose connection is too slow for the frames.
         """
         limit = inf if timeout is None else seconds_of(timeout)
         return frames(self._engine, route, body, limit, upload, download, headers, joined=False)
 
-    def serve(
-        self,
-        pattern: str,
-        handler: RpcHandler,
-        *,
-        concurrency: int | None = RPC_CONCURRENCY,
-        attachments: bool | None = False,
-    ) -> Opening[RpcWorker]:
+    def _serve(self, pattern: str, handler: RpcHandler, options: ServeOptions) -> Opening[RpcWorker]:
         """Registers a handler for the routes that match a pattern such as `rpc://acme/images/**`.
 
         It returns when the broker has confirmed that. Calls are spread evenly over all workers that match; those beyond
-        the concurrency wait in the broker. A handler that is cancelled must end, or the session is closed (P-32).
-
-        attachments: Also takes calls that have an attachment. By default they go to other workers, or fail.
+        the concurrency wait in the broker. A handler that is cancelled must end, or the session is closed.
         """
-        concurrency = RPC_CONCURRENCY if concurrency is None else concurrency
-        attachments = False if attachments is None else attachments
-        serving = self._serve(pattern, handler, concurrency, bool(attachments))
-        return Opening(self._engine.operation(RPC_SERVE, pattern, serving))
 
-    async def _serve(self, pattern: str, handler: RpcHandler, concurrency: int, attachments: bool) -> RpcWorker:
-        check(RPC_SERVE, pattern)
-        check_async(handler)
-        check_number("concurrency", concurrency, 1, RPC_WORKER_CREDIT_MAX)
-        worker = Worker(self._engine, pattern, handler, concurrency, attachments)
-        await worker.start()
-        return RpcWorker(worker)
+        async def start() -> RpcWorker:
+            check(RPC_SERVE, pattern)
+            check_async(handler)
+            worker = Worker(self._engine, pattern, handler, CheckedServeOptions(options))
+            await worker.start()
+            return RpcWorker(worker)
 
-
-class RpcWorker:
-    """Serves the calls of a pattern, in every session of its client, until it is drained or closed.
-
-    The end of `async with` drains it, and closes it when that is cancelled.
-
-    If an expired JWT closes the client while nobody is in `drain` or `run_until_signal`, the block is cancelled and
-    raises AuthError. A block in a generator, such as a web server's lifespan, keeps running and raises it at its end.
-    """
-
-    def __init__(self, worker: Worker) -> None:
-        self.pattern: str = worker.pattern
-        """What is served."""
-        self._worker = worker
-
-    async def drain(self) -> None:
-        """Ends the worker in order: it gets no new calls, and those that it has are finished.
-
-        When this is cancelled, the handlers go on until `aclose`. It raises `auth.rejected` if an expired JWT has
-        closed the client.
-        """
-        with self._worker.supervised.draining():
-            await self._worker.finish()
-
-    async def aclose(self) -> None:
-        """Ends the worker at once: its handlers are cancelled, and their calls fail with `rpc.worker_not_found`.
-
-        It does not wait for the handlers.
-        """
-        self._worker.close()
-        self._worker.supervised.mark_observed()
-
-    async def __aenter__(self) -> RpcWorker:
-        await self._worker.supervised.__aenter__()
-        return self
-
-    async def __aexit__(self, *_: object) -> None:
-        try:
-            await self._worker.supervised.__aexit__(*_)
-            await self.drain()
-        finally:
-            self._worker.close()
+        return Opening(self._engine.operation(RPC_SERVE, pattern, start()))

@@ -18,7 +18,7 @@ class Attachment:
     """
 
     id: str
-    """Names the payload in 32 hex digits. Any client of the same family that knows it can read the payload."""
+    """Names the payload in 32 hex digits. Any client of the same tenant that knows it can read the payload."""
     size: int
     """The length in bytes. It is 0 for the attachment of a call, whose length is not known in advance."""
 

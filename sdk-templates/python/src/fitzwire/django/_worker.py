@@ -20,7 +20,7 @@ from fitzwire import Commit, FitzError, Unauthorized
 from fitzwire.sync import QueueMessage
 
 from .._base.failures import is_closed
-from ..sync._queue import explain_error
+from ..sync._consumer import explain_error
 from ._backend import FINISHED, KEEP_UNFINISHED, FitzBackend
 from ._enqueue import is_transient
 from ._lookup import task_of

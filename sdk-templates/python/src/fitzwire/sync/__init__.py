@@ -7,17 +7,21 @@ classes are those of `fitzwire`. Ctrl-C cancels a call, as cancelling its task d
 from .._gen import blocking as _blocking
 from .._gen.blocking import *  # noqa: F403
 from ._client import Client, connect
+from ._consumer import QueueConsumer, QueueHandler, QueueMessage
 from ._flow import Flow
 from ._items import Items
 from ._kv import HeldKey, KvClient, KvTransaction
 from ._lease import Lease, LeaseClient, Pager, Subscription
-from ._notice import NoticeClient, NoticeSubscription
+from ._notice import NoticeClient
 from ._observer import InventoryObserver
 from ._outbox import Outbox
-from ._queue import QueueClient, QueueConsumer, QueueHandler, QueueMessage
-from ._rpc import RpcClient, RpcHandler, RpcRequest, RpcWorker
+from ._queue import QueueClient
+from ._reader import StreamReader
+from ._rpc import RpcClient
 from ._schedule import ScheduleClient
-from ._stream import StreamClient, StreamReader, StreamWriter
+from ._stream import StreamClient, StreamWriter
+from ._subscription import NoticeSubscription
+from ._worker import RpcHandler, RpcRequest, RpcWorker
 
 __all__ = [
     "Client",

@@ -6,12 +6,14 @@ import asyncio
 import inspect
 import threading
 from collections.abc import Callable
-from typing import TypeVar
+from typing import TypeAlias, TypeVar
 
 from .._base.failures import invalid
 from .._base.threads import in_thread
 
 T = TypeVar("T")
+
+FlowFunction: TypeAlias = Callable[[], T]
 
 
 def check_handler(handler: object) -> None:

@@ -13,11 +13,11 @@ from .._base.error import changed
 from .._base.failures import invalid, show_key
 from .._core.method import encode_items
 from .._core.window import Data, bytes_of
+from .._gen import typed_keywords as _options
 from .._gen.defaults import RESULT_KEEP
 from .._gen.names import OperationName
 from .._queue.scope.values import StepJob
 from .._values.codec import Kind, Payload
-from . import _options
 from ._items import Change, Entry, Job, Published
 
 C = TypeVar("C")

@@ -23,8 +23,8 @@ from .._base.failures import failure, invalid
 from .._queue.diagnosis import diagnose
 from .._queue.message import explain
 from .._values.codec import Payload
+from ..sync._consumer import explain_error
 from ..sync._handlers import check_handler
-from ..sync._queue import explain_error
 
 T = TypeVar("T")
 

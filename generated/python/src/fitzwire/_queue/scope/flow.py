@@ -6,21 +6,23 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from datetime import timedelta
-from typing import Any, TypeAlias, TypeVar, overload
+from typing import Any, TypeVar, overload
 
 from ..._base.clock import Seconds
+from ..._base.inherited import listing_inherited
+from ..._gen import flow_signatures as generated
 from ..._gen.queue_methods import QueueParent
+from ..._gen.step_options import StepOptions
 from ..._values.codec import Kind
 from .closures import Closure
 from .run import Run
-from .values import FlowSignal, StepJob
+from .values import FlowFunction, FlowSignal, StepJob
 
 T = TypeVar("T")
 
-FlowFunction: TypeAlias = Callable[[], Awaitable[T] | T]
 
-
-class Flow:
+@listing_inherited
+class Flow(generated.Flow):
     """The steps and waits of a job, from `QueueMessage.flow`.
 
     A wait suspends the job, and the handler later runs again from the top. Every run gets the same results in the same
@@ -45,38 +47,17 @@ class Flow:
     # `step` and `send` are plain functions, so that they see their function's variables when they are called.
     # mypy cannot infer T from the union in FlowFunction, so each of its members has an overload.
     @overload
-    def step(
-        self,
-        name: str,
-        fn: Callable[[], Awaitable[T]],
-        type: Kind[T] | None = None,
-        *,
-        attempts: int | None = None,
-        timeout: Seconds | timedelta | None = None,
-        added: bool | None = False,
+    def _step(
+        self, name: str, fn: Callable[[], Awaitable[T]], type: Kind[T] | None = None, *, options: StepOptions
     ) -> Coroutine[Any, Any, T]: ...
 
     @overload
-    def step(
-        self,
-        name: str,
-        fn: Callable[[], T],
-        type: Kind[T] | None = None,
-        *,
-        attempts: int | None = None,
-        timeout: Seconds | timedelta | None = None,
-        added: bool | None = False,
+    def _step(
+        self, name: str, fn: Callable[[], T], type: Kind[T] | None = None, *, options: StepOptions
     ) -> Coroutine[Any, Any, T]: ...
 
-    def step(
-        self,
-        name: str,
-        fn: FlowFunction[T],
-        type: Kind[T] | None = None,
-        *,
-        attempts: int | None = None,
-        timeout: Seconds | timedelta | None = None,
-        added: bool | None = False,
+    def _step(
+        self, name: str, fn: FlowFunction[T], type: Kind[T] | None = None, *, options: StepOptions
     ) -> Coroutine[Any, Any, T]:
         """Returns a step's stored value. If there is none, it first calls fn and stores what that returns.
 
@@ -105,15 +86,10 @@ class Flow:
         returns meanwhile is stored, and unless another result has beaten it, the job runs again and gets that value. A
         function in `asyncio.to_thread` is cancelled only after those 5 s. A thread that fn does not await is not seen.
 
-        attempts: How often fn is tried, with exponential backoff. The default is 3, or the job's `max_attempts` if that
-        is lower. No try follows a `FinalError`.
-        timeout: How long one try may run before it is cancelled. A value that it returns within 5 s of that counts. If
-        it still runs then, no try follows. A function in `asyncio.to_thread` is cancelled only after those 5 s, because
-        its thread cannot be stopped. None or zero sets no limit.
-        added: Marks a step that a deploy has added for all jobs, also those that have passed this point. It is not
-        compared with earlier runs, so do not use it to rename a step. The default is false.
+        No try follows a `FinalError`. At its timeout, a function in `asyncio.to_thread` is cancelled only after a
+        further 5 s, because its thread cannot be stopped. Do not use `added` to rename a step.
         """
-        return self._run.step(name, fn, Closure(name, fn), type, attempts, timeout, added)
+        return self._run.step(name, fn, Closure(name, fn), type, options)
 
     async def patched(self, name: str) -> bool:
         """Returns whether this job takes the code that a deploy has added here.
@@ -135,7 +111,7 @@ class Flow:
     def send(self, name: str, fn: Callable[[QueueParent], object]) -> Coroutine[Any, Any, None]:
         """Calls fn to send children, unless an earlier run has. Use `wait` or `first` with the name to wait for them.
 
-        fn passes its argument as `parent` to one send, batch or commit. A batch may be empty. fn is not tried again:
+        fn passes its argument as `parent` to one send, batch or commit. A batch may be empty. fn is not retried:
         its error ends the flow and leaves the block.
         """
         return self._run.send(name, fn, Closure(name, fn))
@@ -157,7 +133,7 @@ class Flow:
 
         Until then the job is suspended, and gets back its used attempts. Running steps finish first, and no other call
         may begin during a wait. Do not race or cancel it: use the timeout, or `first`. A wait in a task that nothing
-        awaits is rejected, as is one that would suspend the job under a timer or beside `asyncio.sleep`. The worker
+        awaits is rejected, as is one that would suspend the job under a timer or alongside `asyncio.sleep`. The worker
         warns if another branch awaits anything else outside a step, because that branch is cancelled.
 
         The timeout counts from the first run that reaches this wait, is rounded up to milliseconds, and is at most a
@@ -178,7 +154,7 @@ class Flow:
     async def first(
         self, names: Iterable[str], timeout: Seconds | timedelta | None = None, *, type: Kind[T] | None = None
     ) -> FlowSignal[Any] | None:
-        """Is `wait` for whichever of several names is done first. The others remain for later waits."""
+        """Waits like `wait` for whichever of several names is done first. The others remain for later waits."""
         return await self._run.first(names, timeout, type)
 
     async def sleep(self, name: str, duration: Seconds | timedelta) -> None:

@@ -16,10 +16,11 @@ from ..._base.error import FitzError
 from ..._base.failures import invalid, naming
 from ..._core.engine import Engine
 from ..._core.method import encode_items
-from ..._core.options import check_number, check_span, check_type
+from ..._core.options import check_type
 from ..._gen import defaults
 from ..._gen.queue import QUEUE_STEPS, QueueStep
 from ..._gen.queue_methods import QueueMethods, QueueParent
+from ..._gen.step_options import CheckedStepOptions, StepOptions
 from .closures import Closure, Closures
 from .errors import Rejected, Stopped
 from .failures import Failures
@@ -154,25 +155,18 @@ class Run:
         fn: Callable[[], Any],
         closure: Closure,
         kind: object,
-        attempts: int | None,
-        timeout: Seconds | timedelta | None,
-        added: bool | None,
+        options: StepOptions,
         ordered: bool = True,
     ) -> Any:
         async with self._calling(name, ordered):
             self._check_call(name, False)
             check_function(fn)
-            if added is not None:
-                check_type("added", added, bool)
+            checked = CheckedStepOptions(options)
             usual = min(defaults.FLOW_STEP_ATTEMPTS, self._message.delivery.max_attempts or defaults.FLOW_STEP_ATTEMPTS)
-            limits = Limits(
-                attempts=usual if attempts is None else check_number("attempts", attempts, 1, None),
-                own_attempts=attempts is not None,
-                timeout=None if timeout is None else check_span("timeout", timeout) or None,
-            )
+            limits = Limits(checked.attempts or usual, checked.attempts is not None, checked.timeout or None)
             values = Values(kind, self._message.route)
             with self._closures.using(closure):
-                admission = Admission(self, self.names.begin_step(name, ordered), ordered, bool(added))
+                admission = Admission(self, self.names.begin_step(name, ordered), ordered, checked.added)
                 return await StepCall(self, name, admission, fn, values, limits).result()
 
     async def patched(self, name: str, ordered: bool = True) -> bool:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, fields
 from inspect import iscoroutine
 from numbers import Number
-from typing import Any, Final, Generic, TypeVar, cast
+from typing import Any, Final, Generic, TypeAlias, TypeVar, cast
 
 from ..._base.error import FitzError
 from ..._gen.bounds import QUEUE_VALUE_BYTES_MAX
@@ -17,6 +18,8 @@ from ..._values.scalars import expect
 from .errors import Rejected
 
 T = TypeVar("T")
+
+FlowFunction: TypeAlias = Callable[[], Awaitable[T] | T]
 
 
 @dataclass(frozen=True, eq=False)
