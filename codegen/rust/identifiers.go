@@ -35,7 +35,8 @@ func function(name string) string {
 
 // module is the name of a domain's module, beside the other generated modules.
 func module(d *descriptor.Domain) string {
-	return escape(d.Name, "bounds", "calls", "clients", "conventions", "defaults", "errors", "methods", "names", "registry", "routes", "std")
+	return escape(d.Name, "bounds", "calls", "clients", "conventions", "defaults", "driver", "errors", "methods", "names",
+		"options", "registry", "routes", "std")
 }
 
 // variant is the name of an enumeration's value or a union's form.

@@ -207,7 +207,7 @@ func (f *file) refusals() {
 		forms = append(forms, "("+fmt.Sprint(e.Status.Status)+coded)
 	}
 	f.P("")
-	f.P("/// Reads a refusal in any of its forms (E-02). None when the value is none.")
+	f.P("/// Reads an error response in any of its forms. It returns None if the value is not an error response.")
 	f.P("pub fn decode_refusal(value: &[u8]) -> Option<%s> {", f.use("base::codec", "Refusal"))
 	f.P("    %s(value, &[%s], %s)", f.use("base::codec", "read_refusal"), strings.Join(forms, ", "), f.bound(f.Envelopes[0].Find("message").Bound))
 	f.P("}")

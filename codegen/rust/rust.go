@@ -5,6 +5,7 @@ package rust
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -37,7 +38,9 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 		if name == "calls" {
 			root.P(`#[cfg(feature = "test-util")]`)
 		}
-		root.P("pub mod %s;", name)
+		if name != "driver" { // a module of the driver's crate
+			root.P("pub mod %s;", name)
+		}
 		files = append(files, f.output())
 	}
 	root.P("#![allow(")
@@ -52,6 +55,8 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("defaults", "The defaults of clients, and where they find a broker.", (*file).defaults)
 	add("errors", "What codes and conditions mean.", (*file).errors)
 	add("methods", "The generated methods and their public types.", (*file).methods)
+	add("options", "The options of the hand-written methods.", (*file).declaredOptions)
+	add("driver", "Decodes the options of the conformance driver's commands.", (*file).driverOptions)
 	add("clients", "What a client holds for the domains that have no hand-written code.", (*file).clients)
 	add("calls", "The same by name, for the driver.", (*file).calls)
 	add("names", "The texts that programs see.", (*file).names)
@@ -108,7 +113,7 @@ func (f *file) comment(indent string, paragraphs ...string) {
 }
 
 // literal escapes what Markdown would take for a link, a tag or a fence, and the characters that change the direction of text, which the
-// compiler rejects in comments.
+// compiler rejects in comments. A name between backticks remains code.
 func literal(text string) string {
 	var out strings.Builder
 	for _, r := range text {
@@ -121,8 +126,11 @@ func literal(text string) string {
 			out.WriteRune(r)
 		}
 	}
-	return out.String()
+	return escapedName.ReplaceAllString(out.String(), "`$1`")
 }
+
+// escapedName matches a name or a path between backticks that are escaped.
+var escapedName = regexp.MustCompile("\\\\`([\\w:]+)\\\\`")
 
 // quoted is a text as a string.
 func quoted(text string) string {

@@ -214,8 +214,8 @@ func (f *file) errors() error {
 		classes = append(classes, c.Name)
 	}
 	delete(outcomes, "")
-	f.words("Code", "What happened: the code of a refusal by the broker, or a condition that the SDK found by itself.", codes)
-	f.words("Retry", "When a failed operation may be tried again.", slices.Sorted(maps.Keys(retries)))
+	f.words("Code", "Identifies an error: one that the broker has sent, or a condition that the SDK has detected.", codes)
+	f.words("Retry", "Whether and when a failed operation may be retried.", slices.Sorted(maps.Keys(retries)))
 	f.words("Outcome", "What a failed operation did.", slices.Sorted(maps.Keys(outcomes)))
 	f.words("Class", "Kind of an error, the same in every SDK.", classes)
 	f.P("")

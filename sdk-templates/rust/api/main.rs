@@ -1,6 +1,7 @@
 //! Prints the API of a package in the form of internal/dev/cmd/sdkparity: fitz-api-rust CRATE
 //!
-//! Declarations are read from the pages of rustdoc, whose JSON needs a nightly compiler.
+//! Declarations are read from the pages of rustdoc, whose JSON needs a nightly compiler. It fails if a page cites a
+//! rule of the protocol by its ID, which means nothing to users.
 
 use std::fs;
 use std::path::Path;
@@ -37,6 +38,10 @@ fn main() -> Done {
             declarations(file, &fs::read_to_string(pages.join(file))?);
         }
     }
+    let cited = cited_rules(&pages)?;
+    if !cited.is_empty() {
+        return Err(format!("the public documentation cites rules:\n{}", cited.join("\n")).into());
+    }
     add_probe(&folder)?;
     cargo("run --example probe")
 }
@@ -55,6 +60,28 @@ fn plain(html: &str) -> String {
     let text: String = html.replace("<div", " <div").split(['<', '>']).step_by(2).collect();
     let text = text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&").replace('ⓘ', "");
     text.split_whitespace().collect::<Vec<_>>().join(" ").replace("( ", "(").replace(", )", ")")
+}
+
+/// Returns the rule IDs, such as Q-31, in the pages of a folder and its subfolders, each with its page.
+fn cited_rules(folder: &Path) -> std::io::Result<Vec<String>> {
+    let mut cited = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        let path = entry?.path();
+        if path.is_dir() {
+            cited.extend(cited_rules(&path)?);
+        } else if path.extension().is_some_and(|extension| extension == "html") {
+            let text = plain(between(&fs::read_to_string(&path)?, "<main>", "id=\"blanket-implementations\""));
+            let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
+            cited.extend(words.filter(|word| is_rule_id(word)).map(|id| format!("{}: {id}", path.display())));
+        }
+    }
+    Ok(cited)
+}
+
+/// Whether a word is one or two capitals, a hyphen and a number. Names such as UTF-8 and SHA-256 have more letters.
+fn is_rule_id(word: &str) -> bool {
+    let Some((prefix, number)) = word.split_once('-') else { return false };
+    matches!(prefix.len(), 1 | 2) && prefix.bytes().all(|c| c.is_ascii_uppercase()) && number.parse::<u16>().is_ok()
 }
 
 /// Prints what the page of one item declares.

@@ -33,9 +33,10 @@ fn row(layer: &str) -> Option<usize> {
 fn lowest_user(generated: &str) -> &'static str {
     match generated {
         "bounds" | "conventions" | "defaults" | "errors" | "names" | "registry" | "routes" | "session" => "base",
+        "options" => "core",
         "methods" => "commit",
         "clients" => "client",
-        "calls" | "*" | "" => "testing",
+        "calls" | "driver" | "*" | "" => "testing",
         _ => "transfer", // the messages of a domain
     }
 }

@@ -1,7 +1,7 @@
 //! Consumes streams through a queue (S-95). It joins two domains, so it lies above both.
 
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use crate::base::error::{Error, failure};
 use crate::base::logging::{Log, REQUEST_FAILED};
@@ -9,63 +9,14 @@ use crate::core::method::{checked, encode_route};
 use crate::generated::bounds::STREAM_CONSUMER_WAIT_SECS_MAX;
 use crate::generated::defaults::{GAP_BACKOFF, RETRY_BACKOFF};
 use crate::generated::errors::Code;
-use crate::generated::methods::{
-    StreamConsumerOrder, StreamConsumerStart, StreamCreateConsumerOptions, StreamWatchConsumerOptions,
-};
+use crate::generated::methods::{StreamCreateConsumerOptions, StreamWatchConsumerOptions};
 use crate::generated::names::operation;
+use crate::generated::options::{RetryOptions, StreamConsumeOptions};
 use crate::generated::routes;
 use crate::queue::client::QueueClient;
-use crate::queue::consumer::{ConsumeOptions, Handler, QueueConsumer, QueueHandler, erased, start_consumer};
-use crate::queue::message::{QueueMessage, RetryOptions};
+use crate::queue::consumer::{Handler, QueueConsumer, QueueHandler, erased, start_consumer};
+use crate::queue::message::QueueMessage;
 use crate::stream::client::StreamClient;
-
-/// The options of [`StreamClient::consume`].
-#[derive(Clone, Debug, Default)]
-pub struct StreamConsumeOptions {
-    create: StreamCreateConsumerOptions,
-    consume: ConsumeOptions,
-}
-
-/// Writes setters that pass their value on to those of a field.
-macro_rules! forward {
-    ($($(#[$doc:meta])* $field:ident.$name:ident: $value:ty,)*) => {
-        impl StreamConsumeOptions {
-            $($(#[$doc])*
-            #[must_use]
-            pub fn $name(mut self, $name: $value) -> Self {
-                self.$field = self.$field.$name($name);
-                self
-            })*
-        }
-    };
-}
-
-forward! {
-    /// Whether the jobs of each stream run one at a time and in order, which is the default.
-    create.order: StreamConsumerOrder,
-    /// Whether a new consumer begins with the oldest record that is kept, which is the default, or after the latest.
-    create.start: StreamConsumerStart,
-    /// A new consumer begins with the first record that was stored at or after this time, instead of `start`.
-    create.since: SystemTime,
-    /// Only records of these types make a job, unless there are none.
-    create.types: impl IntoIterator<Item = impl Into<String>>,
-    /// Records of these types make no job.
-    create.except_types: impl IntoIterator<Item = impl Into<String>>,
-    /// Only records whose type starts with this make a job.
-    create.type_prefix: impl Into<String>,
-    /// The broker stops reading while the queue has this many unfinished jobs. The default is 10,000.
-    create.window: u32,
-    /// Handlers that run at a time, as in [`ConsumeOptions::concurrency`].
-    consume.concurrency: u32,
-    /// Time for which a job is reserved, as in [`ConsumeOptions::reservation`].
-    consume.reservation: Duration,
-    /// How many jobs may wait in the consumer for a free slot, as in [`ConsumeOptions::prefetch`]. The default is 0.
-    consume.prefetch: u32,
-    /// The time limit of a handler, as in [`ConsumeOptions::timeout`]. The default, zero, sets no limit.
-    consume.timeout: Duration,
-    /// Sends the causes and the trace of a handler's failure, as in [`ConsumeOptions::traces`]. The default is true.
-    consume.traces: bool,
-}
 
 impl StreamClient {
     /// Hands the records of the streams that match a selector to a handler, as jobs of a queue. It creates the queue's
@@ -102,13 +53,13 @@ impl StreamClient {
         let (selector, queue) = (selector.as_ref(), queue.as_ref());
         checked(operation::STREAM_CREATE_CONSUMER, selector, || {
             encode_route(&routes::QUEUE, queue.to_owned())?;
-            options.consume.check(queue)
+            options.check()
         })?;
-        let declared = ensure_consumer(self, queue, selector, options.create).await?;
+        let declared = ensure_consumer(self, queue, selector, options.to_stream_create_consumer_options()).await?;
         let handler = only_declared(declared.types.clone(), erased(handler));
         let watch = Box::pin(watch(self.clone(), queue.to_owned(), selector.to_owned(), declared));
         let queues = QueueClient(Arc::clone(&self.0));
-        start_consumer(&queues, queue, handler, options.consume.attachments(true), Some(watch)).await
+        start_consumer(&queues, queue, handler, options.to_consume_options().attachments(true), Some(watch)).await
     }
 }
 

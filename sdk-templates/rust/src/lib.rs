@@ -31,46 +31,40 @@ pub use crate::base::channel::Updates;
 pub use crate::base::error::Error;
 pub use crate::base::handler::handler;
 pub use crate::client::{Client, ClientStats};
-pub use crate::commit::client::{
-    Commit, CommitAppendOptions, CommitDeleteOptions, CommitIncrementOptions, CommitInsertOptions, CommitPutOptions,
-    CommitSendOptions,
-};
-pub use crate::consume::StreamConsumeOptions;
+pub use crate::commit::client::{Commit, CommitSendOptions};
 pub use crate::core::options::ConnectOptions;
 pub use crate::core::status::ConnStatus;
-pub use crate::core::subscription::{
-    Notice, NoticeEvent, NoticeGap, NoticeSubscription, QueueBacklog, SubscribeOptions,
-};
+pub use crate::core::subscription::{Notice, NoticeEvent, NoticeGap, NoticeSubscription, QueueBacklog};
 pub use crate::durable::levels::Level;
-pub use crate::durable::transaction::WriteOptions;
 pub use crate::generated::errors::{Class, Code, Outcome, Retry};
 pub use crate::generated::methods::*;
 pub use crate::generated::names::{
     ConnState, LeaseLostReason, LeaseState, ObserverState, StaleReason, SubscriptionLostReason,
 };
-pub use crate::kv::client::{KvChange, KvClient, KvPair, KvTransaction, ScanOptions};
-pub use crate::kv::entry::{KvEntry, SetOptions};
-pub use crate::kv::held::{HeldKey, HoldOptions};
+pub use crate::generated::options::*;
+pub use crate::kv::client::{KvChange, KvClient, KvPair, KvTransaction};
+pub use crate::kv::entry::KvEntry;
+pub use crate::kv::held::HeldKey;
 pub use crate::lease::client::{AcquireOptions, LeaseClient};
 pub use crate::lease::handle::Lease;
 pub use crate::lease::inventory::Inventory;
-pub use crate::lease::list::{Cursor, HolderIncarnation, LeaseChange, LeaseEntry, ListOptions, Page, Pager};
-pub use crate::lease::observer::{InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus};
+pub use crate::lease::list::{Cursor, HolderIncarnation, LeaseChange, LeaseEntry, Page, Pager};
+pub use crate::lease::observer::{InventoryChange, InventoryObserver, ObserverStatus};
 pub use crate::lease::selector::Selector;
 pub use crate::notice::client::NoticeClient;
 pub use crate::notice::publisher::NoticeRefusal;
-pub use crate::queue::client::{QueueClient, ReceiveOptions};
-pub use crate::queue::consumer::{ConsumeOptions, QueueConsumer, QueueHandler};
+pub use crate::queue::client::QueueClient;
+pub use crate::queue::consumer::{QueueConsumer, QueueHandler};
 #[cfg(feature = "typed")]
-pub use crate::queue::flow::{failure::FinalError, failure::StepFailed, step::StepOptions};
-pub use crate::queue::message::{PauseOptions, QueueMessage, RetryOptions};
-pub use crate::queue::outbox::{Outbox, OutboxCounts, OutboxFull, OutboxInDoubt, OutboxOptions};
+pub use crate::queue::flow::failure::{FinalError, StepFailed};
+pub use crate::queue::message::QueueMessage;
+pub use crate::queue::outbox::{Outbox, OutboxCounts, OutboxFull, OutboxInDoubt};
 pub use crate::rpc::client::{CallOptions, RpcClient};
-pub use crate::rpc::worker::{RpcHandler, RpcRequest, RpcWorker, ServeOptions};
+pub use crate::rpc::worker::{RpcHandler, RpcRequest, RpcWorker};
 pub use crate::schedule::client::ScheduleClient;
 pub use crate::stream::client::{StreamClient, StreamInfo, StreamWriter};
 pub use crate::stream::entry::{StreamEntry, StreamEntryWithHeaders};
-pub use crate::stream::reader::{ReadOptions, StreamReader, StreamRecord};
+pub use crate::stream::reader::{StreamReader, StreamRecord};
 pub use crate::transfer::attachment::Attachment;
 #[cfg(feature = "typed")]
 pub use crate::typed::flow::{Flow, FlowSignal};

@@ -132,7 +132,7 @@ impl<T> Updates<T> {
         Self { queue: queue.clone(), _source: source, producer: None }
     }
 
-    /// Returns the next item, or waits for it; None behind the last one. A call that is given up takes nothing.
+    /// Returns the next item, or waits for it; None after the last one. A cancelled call loses no item.
     pub async fn next(&mut self) -> Option<T> {
         poll_fn(|context| self.poll(context)).await
     }

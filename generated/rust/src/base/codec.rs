@@ -6,9 +6,9 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{problem} at byte {offset}")]
 pub struct CodecError {
-    /// The mistake in two or three words.
+    /// What is wrong, in two or three words.
     pub problem: &'static str,
-    /// Where it is in the value (D-10).
+    /// The offset of the problem in the record's value.
     pub offset: usize,
 }
 
@@ -533,12 +533,12 @@ pub(crate) fn cut_text(text: &str, max: u64) -> &str {
     &text[..end]
 }
 
-/// A refusal by the broker.
+/// An error response of the broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
-    /// None for the form without a code (E-05).
+    /// The error's number, or None if the response has none.
     pub code: Option<u32>,
-    /// Text for people.
+    /// A human-readable message.
     pub message: String,
 }
 
@@ -574,7 +574,8 @@ pub fn push_record(message: &mut Vec<u8>, kind: u16, value: &[u8]) {
     message.extend(value);
 }
 
-/// Splits a transport message into the types and values of its 1 to `max` records. All are checked first (W-03).
+/// Splits a transport message into the types and values of its 1 to `max` records. It checks all of them before it
+/// returns any.
 ///
 /// # Errors
 ///

@@ -154,7 +154,7 @@ macro_rules! words {
         pub enum $name { $(#[doc = concat!("`", $text, "`")] $value,)* }
 
         impl $name {
-            /// The text that all SDKs have for it.
+            /// Returns its name, which is the same in all SDKs.
             #[must_use]
             pub fn as_str(self) -> &'static str {
                 match self { $(Self::$value => $text,)* }

@@ -18,7 +18,7 @@ pub struct ConnStatus {
     pub sessions: u64,
     /// Identity of the broker process that the session belongs to, else empty.
     pub broker_lifetime: String,
-    /// Changes that the reader of the status has missed before this one, because it was behind.
+    /// The number of changes that the reader has missed before this one, because it was too slow.
     pub missed: u64,
 }
 

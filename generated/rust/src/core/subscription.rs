@@ -13,7 +13,6 @@ use futures_core::Stream;
 use tokio::sync::oneshot;
 
 use super::engine::{Engine, Open};
-use super::options::{check_range, options};
 use super::registration::{Watcher, Watching};
 use super::session::Session;
 use super::spans::EventCounter;
@@ -23,48 +22,19 @@ use crate::base::error::{Error, invalid, subscription_lost, violation};
 use crate::base::operation::Subscribe;
 use crate::base::pattern::{Grammar, parse_route};
 use crate::base::telemetry::event;
-use crate::generated::defaults::{GAP_BACKOFF, GAP_BACKOFF_RESET, SUBSCRIPTION_BUFFER};
+use crate::generated::defaults::{GAP_BACKOFF, GAP_BACKOFF_RESET};
 use crate::generated::errors::{Class, Code, Retry};
 use crate::generated::names::{SubscriptionLostReason as Reason, event as name};
+use crate::generated::options::SubscribeOptions;
 
-/// Largest buffer of a subscription.
-const BUFFER_MAX: usize = 1 << 16;
-
-/// How to subscribe.
-#[derive(Clone, Debug)]
-pub struct SubscribeOptions {
-    buffer: usize,
-    no_echo: bool,
-}
-
-impl Default for SubscribeOptions {
-    fn default() -> Self {
-        Self { buffer: SUBSCRIPTION_BUFFER as usize, no_echo: false }
+/// Returns the size of a subscription's buffer, or what is wrong with its options. A subscription to notices clears
+/// `no_echo` first, because no other accepts it.
+pub(crate) fn checked_buffer(options: &SubscribeOptions) -> Result<usize, Error> {
+    if options.no_echo {
+        return Err(invalid("no_echo: only a subscription to notices has this option"));
     }
+    options.check().map(|()| options.buffer)
 }
-
-impl SubscribeOptions {
-    /// Takes the option `no_echo` out, in the form of a request's field.
-    pub(crate) fn take_no_echo(&mut self) -> Option<bool> {
-        std::mem::take(&mut self.no_echo).then_some(true)
-    }
-
-    /// Returns the size of the buffer, or what is wrong with it or with an option that no domain has taken.
-    pub(crate) fn checked_buffer(&self) -> Result<usize, Error> {
-        if self.no_echo {
-            return Err(invalid("no_echo: only a subscription to notices has this option"));
-        }
-        check_range("buffer", self.buffer, 1, BUFFER_MAX)
-    }
-}
-
-options!(SubscribeOptions {
-    /// Items that are kept for the reader. More end a subscription of leases; one of notices drops the oldest.
-    buffer: usize,
-    /// Leaves out the notices that this client publishes, also after a reconnect. Only a subscription to notices
-    /// accepts it.
-    no_echo: bool,
-});
 
 /// The messages of a queue at one moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,7 +62,7 @@ pub struct Notice {
     pub due: Option<SystemTime>,
 }
 
-/// Notices that a subscription has missed (N-14).
+/// Reports that a subscription has missed notices, or may have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NoticeGap {
@@ -117,7 +87,7 @@ impl NoticeGap {
 pub enum NoticeEvent {
     /// A notice has arrived.
     Notice(Notice),
-    /// Notices are or may be missing at this place.
+    /// Notices are or may be missing at this point of the stream.
     Gap(NoticeGap),
 }
 
@@ -135,7 +105,7 @@ impl Notice {
 pub enum SubscriptionEvent<T> {
     /// The broker has pushed an item.
     Item(T),
-    /// Items are or may be missing at this place.
+    /// Items are or may be missing at this point of the stream.
     Gap(NoticeGap),
 }
 
@@ -184,20 +154,21 @@ impl NoticeEvent {
     }
 }
 
-/// A stream of notices and gaps that comes back by itself after a reconnect. Dropping it ends it. Otherwise its last
-/// item is an error: `sub.lost` when the client was closed, or the refusal that keeps it from coming back.
+/// A stream of notices and gaps that is restored automatically after a reconnect. Dropping it ends it. Otherwise its
+/// last item is an error: `sub.lost` when the client was closed, or the broker's error if the subscription cannot be
+/// restored.
 pub struct NoticeSubscription {
     notices: Subscription<Notice>,
 }
 
 impl NoticeSubscription {
-    /// The text that was subscribed to.
+    /// The pattern that was subscribed to.
     #[must_use]
     pub fn pattern(&self) -> &str {
         self.notices.pattern()
     }
 
-    /// Returns the next item, or waits for it; None behind the last one. A call that is given up takes nothing.
+    /// Returns the next item, or waits for it; None after the last one. A cancelled call loses no item.
     pub async fn next(&mut self) -> Option<Result<NoticeEvent, Error>> {
         self.notices.next().await.map(|item| item.map(NoticeEvent::of))
     }
@@ -228,7 +199,7 @@ pub(crate) async fn subscribe_items<R: Subscribe + Send + Sync + 'static, T: Clo
 ) -> Result<Subscription<T>, Error> {
     let (pattern, engine) = (request.subject().to_owned(), client.engine());
     let run = async {
-        let buffer = options.checked_buffer()?;
+        let buffer = checked_buffer(&options)?;
         R::check(&pattern).map_err(invalid)?;
         let inbox = Arc::new(Inbox { request, buffer, items: Queue::new(buffer) });
         let first = loop {

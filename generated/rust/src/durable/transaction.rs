@@ -15,36 +15,17 @@ use crate::base::clock::Once;
 use crate::base::error::{Error, failure, invalid};
 use crate::base::operation::{Operation, Request};
 use crate::core::engine::Engine;
-use crate::core::options::options;
 use crate::core::session::{Busy, Session, Work};
 use crate::core::session_requests::{Follow, Pending};
 use crate::generated::errors::{Code, Outcome};
-use crate::transfer::attachment::Attachment;
+use crate::generated::options::WriteOptions;
 use crate::transfer::bodies::{Bodies, upload_large_bodies};
 
-/// How a commit is stored. The default is sync: the success follows the flush, and no crash takes the commit back.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct WriteOptions {
-    pub(crate) buffered: bool,
-    pub(crate) attachment: Option<Attachment>,
-}
-
-options!(WriteOptions {
-    /// Asks for the success before the flush. A crash may then take back the commits of the last `storage_flush_ms`,
-    /// each as a whole.
-    buffered: bool,
-    /// An attachment for the key of a put or insert, or for the only record of an append. Any other write rejects it
-    /// with `config.invalid`.
-    attachment: impl Into<Option<Attachment>>,
-});
-
-impl WriteOptions {
-    /// Rejects the attachment of a write that has no single item to give it to.
-    pub(crate) fn check_unattached(self) -> Result<(), Error> {
-        match self.attachment {
-            Some(_) => Err(invalid("only a put, an insert or an append of one record takes an attachment")),
-            None => Ok(()),
-        }
+/// Rejects the attachment of a write that has no single item to give it to.
+pub(crate) fn check_unattached(options: WriteOptions) -> Result<(), Error> {
+    match options.attachment {
+        Some(_) => Err(invalid("only a put, an insert or an append of one record takes an attachment")),
+        None => Ok(()),
     }
 }
 

@@ -5,7 +5,7 @@ use crate::base::error::{Meaning};
 use crate::base::operation::{words};
 
 words! {
-    /// What happened: the code of a refusal by the broker, or a condition that the SDK found by itself.
+    /// Identifies an error: one that the broker has sent, or a condition that the SDK has detected.
     Code {
         Unknown = "unknown",
         KvTransactionNotFound = "kv.transaction_not_found",
@@ -154,7 +154,7 @@ words! {
 }
 
 words! {
-    /// When a failed operation may be tried again.
+    /// Whether and when a failed operation may be retried.
     Retry {
         Backoff = "backoff",
         Immediate = "immediate",

@@ -19,6 +19,7 @@ pub mod bounds;
 pub mod defaults;
 pub mod errors;
 pub mod methods;
+pub mod options;
 pub mod clients;
 #[cfg(feature = "test-util")]
 pub mod calls;

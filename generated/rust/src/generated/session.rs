@@ -118,7 +118,7 @@ pub const REQUIRED_CAPABILITIES: u64 = 0x7ffffff0001;
 /// First byte of a coded envelope.
 pub const CODED_STATUS: u8 = 1;
 
-/// Reads a refusal in any of its forms (E-02). None when the value is none.
+/// Reads an error response in any of its forms. It returns None if the value is not an error response.
 pub fn decode_refusal(value: &[u8]) -> Option<Refusal> {
     read_refusal(value, &[(1, true), (1, false), (2, true)], bounds::ERROR_MESSAGE_MAX)
 }

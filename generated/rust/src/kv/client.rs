@@ -5,20 +5,18 @@ use std::time::Duration;
 
 use tracing::Instrument;
 
+use super::entry::encode_ttl;
 use super::watch::Watch;
 use crate::base::channel::{Output, Updates};
 use crate::base::error::{Error, closed, failure, violation};
 use crate::base::operation::Message;
 use crate::core::engine::Open;
-use crate::core::method::{unless_zero, whole_millis};
-use crate::core::options::{check_range, options};
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State};
 use crate::core::spans::{background, error_type};
-use crate::core::subscription::{Notice, NoticeSubscription, SubscribeOptions, SubscriptionEvent, subscribe};
-use crate::durable::transaction::{Scope, Transaction, WriteOptions};
+use crate::core::subscription::{Notice, NoticeSubscription, SubscriptionEvent, subscribe};
+use crate::durable::transaction::{Scope, Transaction, check_unattached};
 use crate::durable::writing::writer_wait;
-use crate::generated::bounds::KV_SCAN_PAGE_MAX;
 use crate::generated::errors::Code;
 use crate::generated::kv::{
     KvBeginRequest, KvBeginWaitRequest, KvCommitExt, KvCommitRequest, KvDeleteRangeRequest, KvDeleteRequest,
@@ -26,14 +24,15 @@ use crate::generated::kv::{
     KvSubscribeRequest, KvTxMode,
 };
 use crate::generated::names::operation;
+use crate::generated::options::{ScanOptions, SubscribeOptions, WriteOptions};
 use crate::generated::registry::domain;
 use crate::generated::routes;
 use crate::generated::session::capability;
 use crate::transfer::attachment::Attachment;
 use crate::transfer::bodies::{Files, attached, whole_body};
 
-/// Reads and changes keyspaces, one for each route such as `kv://acme/config/web`. Keys and values are bytes or text,
-/// and keys are ordered by their bytes.
+/// Reads and changes keyspaces, one for each route such as `kv://acme/config/web`. Keys and values are bytes or
+/// strings, and keys are ordered by their bytes.
 #[derive(Clone)]
 pub struct KvClient(pub(crate) Arc<Open>);
 
@@ -69,37 +68,12 @@ impl KvChange {
     }
 }
 
-/// Which keys a scan yields: those with the prefix and start <= key < end. The default is all, in ascending order.
-#[derive(Clone, Debug, Default)]
-pub struct ScanOptions {
-    prefix: Vec<u8>,
-    start: Vec<u8>,
-    end: Vec<u8>,
-    reverse: bool,
-    page_size: Option<u32>,
-}
-
-options!(ScanOptions {
-    /// What every key begins with.
-    prefix: impl Into<Vec<u8>>,
-    /// The lowest key.
-    start: impl Into<Vec<u8>>,
-    /// The key above the highest one. Empty is no limit.
-    end: impl Into<Vec<u8>>,
-    /// Yields the same keys in descending order.
-    reverse: bool,
-    /// At most so many pairs are asked for at a time; the default is what fits a reply.
-    page_size: impl Into<Option<u32>>,
-});
-
-impl ScanOptions {
-    /// Returns the keys as low <= key < high.
-    fn limits(self) -> (Vec<u8>, Option<Vec<u8>>) {
-        let last = self.prefix.iter().rposition(|&byte| byte < u8::MAX);
-        let behind = last.map(|at| [&self.prefix[..at], &[self.prefix[at] + 1]].concat());
-        let end = Some(self.end).filter(|end| !end.is_empty());
-        (self.start.max(self.prefix), behind.into_iter().chain(end).min())
-    }
+/// Returns the keys that a scan reads, as low <= key < high.
+fn scan_limits(ScanOptions { prefix, start, end, .. }: ScanOptions) -> (Vec<u8>, Option<Vec<u8>>) {
+    let last = prefix.iter().rposition(|&byte| byte < u8::MAX);
+    let after_prefix = last.map(|at| [&prefix[..at], &[prefix[at] + 1]].concat());
+    let end = Some(end).filter(|end| !end.is_empty());
+    (start.max(prefix), after_prefix.into_iter().chain(end).min())
 }
 
 impl KvClient {
@@ -107,7 +81,7 @@ impl KvClient {
     ///
     /// # Errors
     ///
-    /// What a request or the work has failed with.
+    /// The error of a request, or of the work.
     pub async fn view<T, E: From<Error> + 'static, F: Future<Output = Result<T, E>>>(
         &self,
         route: impl AsRef<str>,
@@ -117,13 +91,13 @@ impl KvClient {
     }
 
     /// Does work in a read-write transaction, and commits it unless the work fails, panics or is dropped. A route has
-    /// one such transaction at a time: this waits for its turn, at most for the request timeout.
+    /// one such transaction at a time: this waits for the previous one, at most for the request timeout.
     ///
     /// # Errors
     ///
-    /// What a request or the work has failed with. After an error with the [outcome](Error::outcome) unknown the
-    /// transaction may have been committed, as when this is dropped behind the end of the work. After any other it
-    /// was not.
+    /// The error of a request, or of the work. After an error with the [outcome](Error::outcome) unknown the
+    /// transaction may have been committed, as when this is dropped after the work has ended. After any other it was
+    /// not.
     pub async fn update<T, E: From<Error> + 'static, F: Future<Output = Result<T, E>>>(
         &self,
         route: impl AsRef<str>,
@@ -142,11 +116,11 @@ impl KvClient {
     }
 
     /// Returns a hint with the route for every commit to a keyspace that matches a pattern such as
-    /// `kv://acme/config/*`. The subscription comes back by itself and has gaps, like one to notices.
+    /// `kv://acme/config/*`. The subscription is restored after a reconnect and reports gaps, like one to notices.
     ///
     /// # Errors
     ///
-    /// `config.invalid` for a bad pattern or option, or what the request has failed with.
+    /// `config.invalid` for a bad pattern or option, or the error of the request.
     pub async fn watch(
         &self,
         pattern: impl AsRef<str>,
@@ -158,7 +132,7 @@ impl KvClient {
 
     /// Yields the keys of a route that have a prefix: first all of them, then after a commit those that differ, in the
     /// order of keys. Commits that follow each other closely may come as one. Nothing is sent before the first read. It
-    /// goes on over reconnects and restarts, and ends only with an error.
+    /// continues across reconnects and restarts, and ends only with an error.
     ///
     /// It keeps the prefix in memory, at most `obs_view_items_max` keys, and receives only the keys that have changed.
     #[must_use]
@@ -183,7 +157,7 @@ async fn transact<T, E: From<Error> + 'static, F: Future<Output = Result<T, E>>>
     let name = if options.is_some() { operation::KV_UPDATE } else { operation::KV_VIEW };
     let (engine, named) = (kv.0.engine(), |error: Error| error.named(name, route));
     let run = async {
-        options.map_or(Ok(()), WriteOptions::check_unattached).map_err(named)?;
+        options.map_or(Ok(()), check_unattached).map_err(named)?;
         let (scope, tx) = begin(kv, route, options.is_some()).await.map_err(named)?;
         let (transaction, route) = (Arc::clone(&scope.transaction), route.to_owned());
         let result = work(KvTransaction { transaction, tx, name, route: route.clone() }).await?;
@@ -226,8 +200,8 @@ async fn begin(kv: &KvClient, route: &str, writes: bool) -> Result<(Scope<KvRoll
 /// and its operations run one after the other.
 ///
 /// [`put`](Self::put), [`delete`](Self::delete) and [`delete_range`](Self::delete_range) return when the request is
-/// sent, so that many of them cost one round trip. When a write fails or is dropped, the operations behind it and the
-/// transaction fail, and nothing is committed (K-32).
+/// sent, so that many of them cost one round trip. When a write fails or is dropped, the later operations and the
+/// transaction fail, and nothing is committed.
 #[derive(Clone)]
 pub struct KvTransaction {
     pub(super) transaction: Arc<Transaction>,
@@ -328,7 +302,7 @@ impl KvTransaction {
     ///
     /// # Errors
     ///
-    /// `kv.key_exists`, after which the transaction goes on; or what the request or an earlier write has failed with.
+    /// `kv.key_exists`, after which the transaction continues; or the error of the request or of an earlier write.
     pub async fn insert(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<(), Error> {
         self.insert_with_ttl(key, value, Duration::ZERO).await
     }
@@ -364,7 +338,7 @@ impl KvTransaction {
         self.named(self.transaction.write(&delete).await)
     }
 
-    /// Removes the keys with start <= key < end. The broker refuses a start that is not below the end.
+    /// Removes the keys with start <= key < end. The broker rejects a start that is not below the end.
     ///
     /// # Errors
     ///
@@ -388,11 +362,11 @@ impl KvTransaction {
     /// K-33.
     async fn read_pages(&self, options: ScanOptions, out: &Output<KvPair>) -> Result<(), Error> {
         let (session, reverse, limit) = (&self.transaction.session, options.reverse, options.page_size);
-        check_range("page_size", limit.map_or(1, u64::from), 1, KV_SCAN_PAGE_MAX)?;
+        options.check()?;
         if !session.can(capability::KV_SCAN_EXCLUSIVE) {
             return Err(failure(Code::ConnUnsupported, "the broker cannot resume a scan after a key"));
         }
-        let (low, high) = options.limits();
+        let (low, high) = scan_limits(options);
         // In reverse there is no end, which would leave out low itself.
         let (start, end) = if reverse { (high, None) } else { (Some(low.clone()).filter(|low| !low.is_empty()), high) };
         let (tx, route, start_exclusive) = (self.tx, self.route.clone(), Some(reverse && start.is_some()));
@@ -420,12 +394,6 @@ impl KvTransaction {
             }
         }
     }
-}
-
-/// Returns the time to live of a transaction's write. The codec checks its range, so that a bad one fails the
-/// transaction as any invalid write does.
-fn encode_ttl(ttl: Duration) -> Option<u64> {
-    unless_zero(whole_millis(ttl))
 }
 
 /// Hands the hints of keyspaces to their subscriptions.

@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::client::KvClient;
-use super::entry::{SetOptions, check_sizes, write};
+use super::entry::{check_sizes, write};
 use super::holding::{Holding, Holds};
 use crate::base::clock::Finally;
 use crate::base::codec::Record;
@@ -17,30 +17,20 @@ use crate::base::error::{Error, closed, failure, invalid};
 use crate::base::operation::Request;
 use crate::core::engine::Open;
 use crate::core::method::whole_millis;
-use crate::core::options::{check_range, options};
+use crate::core::options::check_range;
 use crate::core::scopes::Scopes;
 use crate::core::tenure::Tenure;
 use crate::generated::bounds::KV_HOLD_MS_MAX;
 use crate::generated::errors::Code;
 use crate::generated::kv::{KvHoldRequest, KvReleaseRequest, KvVerb};
 use crate::generated::names::{LeaseState, operation};
-
-/// The options of [`KvClient::hold`].
-#[derive(Clone, Debug, Default)]
-pub struct HoldOptions {
-    wait: Option<Duration>,
-}
-
-options!(HoldOptions {
-    /// How long to wait for the key to be absent. Zero tries once. By default the call waits until it is dropped.
-    wait: impl Into<Option<Duration>>,
-});
+use crate::generated::options::{HoldOptions, SetOptions};
 
 impl KvClient {
     /// Waits until a key is absent, inserts it, and keeps it alive until the result is released or dropped. Unlike a
     /// lease, the key outlasts reconnects, restarts and failovers that are shorter than its remaining time. If this
-    /// process dies, the broker deletes the key after the ttl, which is rounded up to milliseconds and ranges from one
-    /// second to an hour (`kv_hold_ms_max`).
+    /// process crashes, the broker deletes the key after the ttl, which is rounded up to milliseconds and ranges from
+    /// one second to an hour (`kv_hold_ms_max`).
     ///
     /// Dropping the future cancels the call, and releases a key that was just granted.
     ///

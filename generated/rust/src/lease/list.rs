@@ -14,15 +14,15 @@ use super::service::Leases;
 use crate::base::error::{Error, violation};
 use crate::base::pattern::parse_route;
 use crate::core::engine::{Engine, Open};
-use crate::core::options::{check_range, options};
 use crate::core::session::Session;
-use crate::generated::bounds::{LEASE_LIST_PAGE_MAX, LEASE_TTL_SECS_MAX};
+use crate::generated::bounds::LEASE_TTL_SECS_MAX;
 use crate::generated::lease::{LeaseChange as Changed, LeaseChanged, LeaseCursor, LeaseItem, LeaseListRequest};
 use crate::generated::names::operation;
+use crate::generated::options::ListOptions;
 use crate::generated::routes;
 
-/// Identity of a live session: equal for all its leases and different for every other one. It means nothing else
-/// (L-13).
+/// Identifies the session that holds a lease. It is equal for all leases of one session, differs between sessions, and
+/// has no other meaning.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct HolderIncarnation(u64);
 
@@ -38,8 +38,7 @@ impl fmt::Debug for HolderIncarnation {
     }
 }
 
-/// One held lease in a listing, a change or an inventory. It is data: nothing leads from it to a lease that is held
-/// here (L-94).
+/// One held lease in a listing, a change or an inventory. It only describes the lease, and cannot extend or release it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LeaseEntry {
@@ -49,7 +48,7 @@ pub struct LeaseEntry {
     pub owner_id: String,
     /// Session of the holder.
     pub holder_incarnation: HolderIncarnation,
-    /// Wall clock of the broker at the grant.
+    /// When the lease was acquired, by the broker's clock.
     pub acquired_at: SystemTime,
     /// What was left of the ttl when the broker sent it, or when the inventory was taken.
     pub remaining: Duration,
@@ -112,7 +111,7 @@ fn parse_time(text: &str) -> Option<SystemTime> {
 pub struct LeaseChange {
     /// What was granted or released.
     pub route: String,
-    /// Of the family since this change: the order of changes within one lifetime of the broker (LI-02).
+    /// The tenant's revision after this change. It orders the changes within one lifetime of the broker.
     pub revision: u64,
     /// Who holds it now; None when it is free.
     pub held: Option<LeaseEntry>,
@@ -130,7 +129,8 @@ impl LeaseChange {
     }
 }
 
-/// Where a listing goes on. It belongs to the session, the selector and the snapshot of its listing, and soon ends.
+/// Where a listing continues. It belongs to the session, the selector and the snapshot of its listing, and expires
+/// soon.
 #[derive(Clone, Debug)]
 pub struct Cursor(LeaseCursor);
 
@@ -144,26 +144,12 @@ pub struct Page {
     pub cursor: Option<Cursor>,
 }
 
-/// How to list.
-#[derive(Clone, Debug, Default)]
-pub struct ListOptions {
-    page_size: Option<u32>,
-    cursor: Option<Cursor>,
-}
-
-options!(ListOptions {
-    /// At most so many items on a page; the default is that of the broker.
-    page_size: impl Into<Option<u32>>,
-    /// Where to go on; the default is the beginning.
-    cursor: impl Into<Option<Cursor>>,
-});
-
 /// A listing that is read page by page, in one session or in whatever sessions a client has.
 pub(crate) struct Listing {
     engine: Arc<Engine>,
     session: Option<Arc<Session>>,
     selector: String,
-    page_size: Option<u32>,
+    options: ListOptions,
     after: Option<LeaseCursor>,
     place: Option<OwnedSemaphorePermit>,
     over: bool,
@@ -175,8 +161,8 @@ impl Listing {
             engine: Arc::clone(engine),
             session,
             selector: selector.to_owned(),
-            page_size: options.page_size,
-            after: options.cursor.map(|cursor| cursor.0),
+            after: options.cursor.clone().map(|cursor| cursor.0),
+            options,
             place: None,
             over: false,
         }
@@ -191,8 +177,8 @@ impl Listing {
         self.over = true; // unless this page has another one behind it
         let engine = Arc::clone(&self.engine);
         let page = engine.operation(operation::LEASE_LIST, &self.selector, async {
-            let most = u32::try_from(LEASE_LIST_PAGE_MAX).unwrap_or(u32::MAX);
-            let limit = self.page_size.map_or(Ok(0), |size| check_range("page_size", size, 1, most))?;
+            self.options.check()?;
+            let limit = self.options.page_size.unwrap_or_default();
             // The broker keeps few snapshots for a session. A program may list inside a loop over a listing, and would
             // wait for its own place (OB-29).
             if self.place.is_none() && self.session.is_some() {
@@ -240,7 +226,7 @@ fn read(mut listing: Listing) -> Reading {
 }
 
 /// A listing out of one snapshot. Nothing is sent before it is read: item by item, also as a stream, or page by page.
-/// It ends with its first error. A read that is given up takes nothing.
+/// It ends with its first error. A cancelled read loses no item.
 pub struct Pager {
     reading: Reading,
     items: std::vec::IntoIter<LeaseEntry>, // the rest of the current page
@@ -253,20 +239,20 @@ impl Pager {
         Self { reading: read(listing), items: Vec::new().into_iter(), cursor: None, _client: client }
     }
 
-    /// Returns the next item, None behind the last one.
+    /// Returns the next item, or None after the last one.
     ///
     /// # Errors
     ///
-    /// What a request has failed with.
+    /// The error of a request.
     pub async fn next(&mut self) -> Result<Option<LeaseEntry>, Error> {
         poll_fn(|context| Pin::new(&mut *self).poll_next(context)).await.transpose()
     }
 
-    /// Returns the rest of the current page or else the next page, None behind the last one.
+    /// Returns the rest of the current page or else the next page, or None after the last one.
     ///
     /// # Errors
     ///
-    /// What a request has failed with.
+    /// The error of a request.
     pub async fn next_page(&mut self) -> Result<Option<Page>, Error> {
         if self.items.len() > 0 {
             return Ok(Some(Page { items: self.items.by_ref().collect(), cursor: self.cursor.take() }));

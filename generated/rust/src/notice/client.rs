@@ -9,11 +9,10 @@ use crate::base::operation::Message;
 use crate::core::engine::Open;
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State};
-use crate::core::subscription::{
-    Notice, NoticeGap, NoticeSubscription, SubscribeOptions, SubscriptionEvent, subscribe,
-};
+use crate::core::subscription::{Notice, NoticeGap, NoticeSubscription, SubscriptionEvent, subscribe};
 use crate::generated::names::SubscriptionLostReason;
 use crate::generated::notice::{NoticeLost, NoticeNotify, NoticeSubscribeRequest};
+use crate::generated::options::SubscribeOptions;
 use crate::generated::registry::domain;
 use crate::generated::routes;
 
@@ -24,19 +23,19 @@ pub struct NoticeClient(pub(crate) Arc<Open>);
 impl NoticeClient {
     /// Returns the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
     ///
-    /// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
-    /// itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
+    /// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription is restored
+    /// automatically. Both leave a gap. What the broker drops for a slow connection is a gap too.
     ///
     /// # Errors
     ///
-    /// `config.invalid` for a bad pattern or option, or what the request has failed with.
+    /// `config.invalid` for a bad pattern or option, or the error of the request.
     pub async fn subscribe(
         &self,
         pattern: impl AsRef<str>,
         options: SubscribeOptions,
     ) -> Result<NoticeSubscription, Error> {
         let mut options = options;
-        let (pattern, no_echo) = (pattern.as_ref().to_owned(), options.take_no_echo());
+        let (pattern, no_echo) = (pattern.as_ref().to_owned(), std::mem::take(&mut options.no_echo).then_some(true));
         subscribe(&self.0, NoticeSubscribeRequest { pattern, no_echo, ..Default::default() }, options).await
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::sync::mpsc;
 
-use super::client::{QueueClient, check_terms};
+use super::client::QueueClient;
 use super::delivery::take;
 use super::message::QueueMessage;
 use super::outcomes::Outcome;
@@ -15,14 +15,15 @@ use super::receive::Receive;
 use super::service::Consumers;
 use super::watchdog::Watchdog;
 use crate::base::clock::Once;
-use crate::base::error::{Error, closed};
+use crate::base::error::{Error, closed, invalid};
 use crate::base::logging::Log;
-use crate::core::options::{Failure, check_range, options};
+use crate::base::operation::Request;
+use crate::core::options::Failure;
 use crate::core::session::Work;
 use crate::core::spans::background;
 use crate::generated::bounds::QUEUE_BATCH_MAX;
-use crate::generated::defaults::{QUEUE_CONCURRENCY, QUEUE_RESERVATION};
 use crate::generated::names::operation;
+use crate::generated::options::ConsumeOptions;
 use crate::generated::queue::QueueTakeRequest;
 
 /// Handles one message, in a task of its own: any function like `|message| async move { Ok(()) }`. Wrap it in
@@ -49,67 +50,6 @@ pub trait QueueHandler<F>: Fn(QueueMessage) -> F + Send + Sync + 'static {}
 
 impl<F, H: Fn(QueueMessage) -> F + Send + Sync + 'static> QueueHandler<F> for H {}
 
-/// The options of a consumer.
-#[derive(Clone, Debug)]
-pub struct ConsumeOptions {
-    pub(super) concurrency: u32,
-    pub(super) reservation: Duration,
-    pub(super) prefetch: u32,
-    pub(super) timeout: Duration,
-    attachments: bool,
-    pub(super) stop_when_stuck: bool,
-    pub(super) traces: bool,
-}
-
-impl Default for ConsumeOptions {
-    fn default() -> Self {
-        Self {
-            concurrency: QUEUE_CONCURRENCY,
-            reservation: QUEUE_RESERVATION,
-            prefetch: 0,
-            timeout: Duration::ZERO,
-            attachments: false,
-            stop_when_stuck: false,
-            traces: true,
-        }
-    }
-}
-
-options!(ConsumeOptions {
-    /// Handlers that run at a time, up to `queue_batch_max`; further messages wait in the broker.
-    concurrency: u32,
-    /// Time for which a message is reserved, again and again while its handler runs. The default is 30 s. Above that, a
-    /// handler starts only once the broker has stored the reservation, and a killed worker's message waits that long.
-    reservation: Duration,
-    /// How many messages may wait in the consumer for a free slot, up to `queue_batch_max`. It speeds up short jobs.
-    /// The messages are released when one has waited, or a handler has run, for a second. The default is 0.
-    prefetch: u32,
-    /// The time limit of a handler. At the limit its future is dropped, and the attempt counts as failed. The default,
-    /// zero, sets no limit.
-    timeout: Duration,
-    /// Also takes messages that have an [attachment](QueueMessage::attachment). By default they wait for a consumer
-    /// that asks for them.
-    attachments: bool,
-    /// Stops the consumer with `consumer.stuck` when every slot holds a handler that still blocks its thread 5 s after
-    /// its timeout. By default that is logged each minute. A tokio runtime waits for such threads when it shuts down,
-    /// so follow the error with [`std::process::exit`].
-    stop_when_stuck: bool,
-    /// Sends the sources and the `Debug` text of a handler's error, or the message and location of its panic, which
-    /// [`QueueClient::failures`] returns. The default is true. Turn it off if `Debug` shows data that the queue's other
-    /// workers and operators must not see.
-    ///
-    /// To learn a panic's location, the first such consumer adds a panic hook that also calls the previous one. If the
-    /// program later replaces the hook, traces have only the panic's message.
-    traces: bool,
-});
-
-impl ConsumeOptions {
-    pub(crate) fn check(&self, selector: &str) -> Result<(), Error> {
-        check_terms(selector, self.concurrency, self.reservation)?;
-        check_range("prefetch", self.prefetch.into(), 0, QUEUE_BATCH_MAX).map(drop)
-    }
-}
-
 /// Hands the messages of a selector to a handler, in every session of its client, until it is drained or closed.
 /// Dropping it closes it.
 #[must_use = "a consumer is closed when it is dropped"]
@@ -120,8 +60,8 @@ impl QueueConsumer {
     ///
     /// # Errors
     ///
-    /// None after a drain or a close. Else `conn.closed` when the client was closed, or the refusal that has ended it.
-    /// `auth.rejected` when the client's [fixed JWT](crate::ConnectOptions::token) has expired.
+    /// None after a drain or a close. Else `conn.closed` when the client was closed, or the broker's error that has
+    /// ended it. `auth.rejected` when the client's [fixed JWT](crate::ConnectOptions::token) has expired.
     /// `consumer.stuck` with [`stop_when_stuck`](ConsumeOptions::stop_when_stuck), while the handlers still block.
     pub async fn wait(&self) -> Result<(), Error> {
         let result = self.0.done.wait().await.and(self.0.stopped.wait().await);
@@ -155,7 +95,7 @@ impl Drop for QueueConsumer {
 
 impl QueueClient {
     /// Starts a consumer of the queues that match a selector such as `queue://acme/jobs/*`, and returns when the broker
-    /// has answered its first request. A message can come more than once, with the same id.
+    /// has answered its first request. A message can be delivered more than once, with the same id.
     ///
     /// # Errors
     ///
@@ -197,9 +137,9 @@ pub(crate) async fn start_consumer(
     });
     engine.state::<Consumers>().add(&consumer); // already, because a recall can overtake the first reply
     let first = async {
-        consumer.options.check(&consumer.selector)?;
-        let ConsumeOptions { concurrency, prefetch, .. } = consumer.options;
-        let request = consumer.request((concurrency + prefetch) as usize, 0);
+        QueueTakeRequest::check(&consumer.selector).map_err(invalid)?;
+        consumer.options.check()?;
+        let request = consumer.request(consumer.slots() + consumer.options.prefetch as usize, 0);
         loop {
             let session = engine.ready(0, Duration::ZERO).await?;
             let busy = session.busy(Work::Handover);
@@ -265,6 +205,11 @@ pub(super) struct Consumer {
 }
 
 impl Consumer {
+    /// Returns how many handlers may run at a time.
+    pub(super) fn slots(&self) -> usize {
+        self.options.concurrency as usize
+    }
+
     /// Returns when a handler that starts at an instant times out.
     pub(super) fn times_out(&self, start: Duration) -> Duration {
         if self.options.timeout.is_zero() { Duration::MAX } else { start.saturating_add(self.options.timeout) }

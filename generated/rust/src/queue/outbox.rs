@@ -20,15 +20,14 @@ use crate::base::mutex::lock;
 use crate::base::operation::{Request, words};
 use crate::core::engine::{Engine, Open};
 use crate::core::method::{checked, whole_millis};
-use crate::core::options::options;
 use crate::core::service::Service;
 use crate::durable::levels::Level;
 use crate::durable::propagation::inject;
 use crate::generated::bounds::QUEUE_DELAY_SECS_MAX;
-use crate::generated::defaults::{OUTBOX_BYTES, OUTBOX_MESSAGES};
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::methods::{QueueEntry, encode_queue_entry};
 use crate::generated::names::operation;
+use crate::generated::options::OutboxOptions;
 use crate::generated::queue::QueueEnqueueBatchRequest;
 use crate::transfer::bodies::move_out;
 
@@ -50,38 +49,6 @@ words! {
         Drop = "drop",
     }
 }
-
-/// The options of an [`Outbox`].
-#[derive(Clone, Debug)]
-pub struct OutboxOptions {
-    full: OutboxFull,
-    pub(super) in_doubt: OutboxInDoubt,
-    pub(super) level: Level,
-    pub(super) max_messages: usize,
-    pub(super) max_bytes: usize,
-}
-
-impl Default for OutboxOptions {
-    fn default() -> Self {
-        let (max_messages, max_bytes) = (OUTBOX_MESSAGES as usize, OUTBOX_BYTES as usize);
-        Self { full: OutboxFull::Block, in_doubt: OutboxInDoubt::Resend, level: Level::Stored, max_messages, max_bytes }
-    }
-}
-
-options!(OutboxOptions {
-    /// What a put does when the outbox is full. The default is to wait.
-    full: OutboxFull,
-    /// What becomes of unacknowledged messages after an outage that outlasts `queue_key_ms`. The default is to resend
-    /// them; dropped ones count as unknown. Both are logged.
-    in_doubt: OutboxInDoubt,
-    /// The level that a message must reach before the outbox forgets it. The default is stored.
-    level: Level,
-    /// How many messages the outbox holds. The default is 1,024.
-    max_messages: usize,
-    /// How many bytes of bodies, headers and job options it holds. An empty outbox takes one message of any size. The
-    /// default is 8 MiB.
-    max_bytes: usize,
-});
 
 /// What became of the messages that were put into an outbox.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -179,9 +146,7 @@ impl QueueClient {
         let route = route.as_ref();
         checked(operation::QUEUE_OUTBOX, route, || {
             QueueEnqueueBatchRequest::check(route).map_err(invalid)?;
-            if options.max_messages == 0 || options.max_bytes == 0 {
-                return Err(invalid("max_messages and max_bytes must not be 0"));
-            }
+            options.check()?;
             let ledger = OutboxBatches::new(Arc::clone(&self.0.engine().state::<Outboxes>().at_risk));
             let shared = Shared {
                 engine: Arc::clone(self.0.engine()),

@@ -8,7 +8,8 @@ use crate::core::engine::Open;
 use crate::core::method::decode_instant;
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State};
-use crate::core::subscription::{Notice, NoticeSubscription, SubscribeOptions, SubscriptionEvent, subscribe};
+use crate::core::subscription::{Notice, NoticeSubscription, SubscriptionEvent, subscribe};
+use crate::generated::options::SubscribeOptions;
 use crate::generated::registry::domain;
 use crate::generated::routes;
 use crate::generated::schedule::{ScheduleDue, ScheduleNotify, ScheduleSubscribeRequest};
@@ -20,12 +21,12 @@ pub struct ScheduleClient(pub(crate) Arc<Open>);
 
 impl ScheduleClient {
     /// Returns the occurrences whose routes match a selector such as `schedule://acme/**`, with the payload as the
-    /// body. The subscription comes back by itself and has gaps, like one to notices; an occurrence in a gap does not
-    /// come again.
+    /// body. The subscription is restored after a reconnect and reports gaps, like one to notices. An occurrence in a
+    /// gap is not redelivered.
     ///
     /// # Errors
     ///
-    /// `config.invalid` for a bad selector or option, or what the request has failed with.
+    /// `config.invalid` for a bad selector or option, or the error of the request.
     pub async fn subscribe(
         &self,
         selector: impl AsRef<str>,

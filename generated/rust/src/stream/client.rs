@@ -14,11 +14,12 @@ use crate::core::session::{Session, State};
 use crate::core::subscription::{Notice, SubscriptionEvent};
 use crate::durable::headers::decode_headers;
 use crate::durable::propagation::inject_records;
-use crate::durable::transaction::{Scope, WriteOptions};
+use crate::durable::transaction::{Scope, check_unattached};
 use crate::durable::writing::{until_accepted, write_once, writer_wait};
 use crate::generated::bounds::STREAM_APPEND_RECORDS_MAX;
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
+use crate::generated::options::WriteOptions;
 use crate::generated::registry::domain;
 use crate::generated::routes;
 use crate::generated::stream::{
@@ -77,13 +78,13 @@ pub struct StreamInfo {
 
 impl StreamClient {
     /// Stores records at the end of a log, all or none, and returns the offset of the first; without records the next
-    /// offset. While the log has an open append session, which only large appends need, this waits for its turn, at
+    /// offset. While the log has an open append session, which only large appends need, this waits for it to end, at
     /// most for the request timeout.
     ///
     /// # Errors
     ///
-    /// What a request has failed with. After an error with the [outcome](Error::outcome) unknown the records may have
-    /// been stored, as when this is dropped. After any other they were not.
+    /// The error of a request. After an error with the [outcome](Error::outcome) unknown the records may have been
+    /// stored, as when this is dropped. After any other they were not.
     pub async fn append(
         &self,
         route: impl AsRef<str>,
@@ -117,7 +118,7 @@ impl StreamClient {
     ///
     /// # Errors
     ///
-    /// What the request has failed with.
+    /// The error of the request.
     pub async fn last(&self, route: impl AsRef<str>) -> Result<Option<StreamRecord>, Error> {
         let request = StreamLastRequest { route: route.as_ref().to_owned(), ..Default::default() };
         let reply = describe(self, &request).await?;
@@ -132,7 +133,7 @@ impl StreamClient {
     ///
     /// # Errors
     ///
-    /// What the request has failed with.
+    /// The error of the request.
     pub async fn info(&self, route: impl AsRef<str>) -> Result<StreamInfo, Error> {
         let reply =
             describe(self, &StreamGetMetadataRequest { route: route.as_ref().to_owned(), ..Default::default() })
@@ -167,7 +168,7 @@ async fn append_at(
     let run = async {
         StreamAppendBatchRequest::check(route).map_err(invalid)?;
         if expected.is_some() || records.len() != 1 {
-            options.check_unattached()?;
+            check_unattached(options)?;
         }
         let mut request = StreamAppendBatchRequest {
             route: route.to_owned(),

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::cursor::Origin;
-use super::reader::{Progress, ReadOptions, StreamRecord};
+use super::reader::{Progress, StreamRecord, filter, start_cursor};
 use super::removals::Removals;
 use crate::base::channel::Output;
 use crate::base::error::{Error, invalid, subscription_lost, violation};
@@ -15,12 +15,12 @@ use crate::base::operation::Operation;
 use crate::base::pattern::parse_selector;
 use crate::core::engine::Engine;
 use crate::core::method::{decode_instant, encode_instant, unless_zero};
-use crate::core::options::check_range;
 use crate::core::spans::background;
 use crate::durable::headers::decode_headers;
 use crate::generated::bounds::{STREAM_FETCH_WAIT_MS_MAX, STREAM_READ_ITEMS_MAX};
 use crate::generated::errors::Code;
 use crate::generated::names::{SubscriptionLostReason, operation};
+use crate::generated::options::ReadOptions;
 use crate::generated::routes;
 use crate::generated::stream::{StreamFetchReply, StreamFetchRequest, StreamFetchedRecord, StreamLocateRequest};
 use crate::transfer::attachment::Attachment;
@@ -94,7 +94,7 @@ impl<'a> Reading<'a> {
             2 => Axis::Area,
             _ => Axis::Resource,
         };
-        let (start, skip_removed) = (options.start(selector)?, options.skip_removed);
+        let (start, skip_removed) = (start_cursor(&options, selector)?, options.skip_removed);
         if options.fail_on_removed && skip_removed {
             return Err(invalid("only one of fail_on_removed and skip_removed can be set"));
         }
@@ -106,8 +106,8 @@ impl<'a> Reading<'a> {
             since,
             ..Default::default()
         });
+        options.check()?;
         let limit = options.page_size.map_or(STREAM_READ_ITEMS_MAX, u64::from);
-        let limit = check_range("page_size", limit, 1, STREAM_READ_ITEMS_MAX)?;
         let wait = if follow { STREAM_FETCH_WAIT_MS_MAX } else { 0 };
         let fetch = StreamFetchRequest {
             selector: selector.to_owned(),
@@ -116,7 +116,7 @@ impl<'a> Reading<'a> {
             wait: u32::try_from(wait).unwrap_or(u32::MAX),
             data_id: unless_zero(start.data_id),
             known_end: start.position,
-            filter: options.filter()?,
+            filter: filter(options)?,
             ..Default::default()
         };
         Ok(Self { engine, follow, axis, locate, fetch, horizon, skip_removed, until: None })

@@ -83,7 +83,7 @@ pub fn with_named_options(entry: QueueEntry, options: &NamedValue) -> Result<Que
 pub enum NamedEvent {
     /// The fields of a push.
     Values(NamedValue),
-    /// Items are or may be missing at this place.
+    /// Items are or may be missing at this point of the stream.
     Gap(NoticeGap),
 }
 

@@ -7,7 +7,7 @@ use std::fmt;
 use crate::base::error::{Error, invalid};
 
 /// Names a payload of any size that the broker holds. [`Client::upload`](crate::Client::upload) returns one, and a
-/// message, value, record or call can carry one. The ID permits reading the payload within the family, so `Debug`
+/// message, value, record or call can carry one. The ID permits reading the payload within the tenant, so `Debug`
 /// leaves it out.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Attachment {

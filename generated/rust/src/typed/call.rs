@@ -9,8 +9,9 @@ use crate::base::error::Error;
 use crate::client::Client;
 use crate::generated::errors::Outcome;
 use crate::generated::names::operation::{RPC_CALL, RPC_PROCESS};
+use crate::generated::options::ServeOptions;
 use crate::rpc::client::{CallOptions, RpcClient};
-use crate::rpc::worker::{RpcRequest, RpcWorker, ServeOptions};
+use crate::rpc::worker::{RpcRequest, RpcWorker};
 
 /// A route whose requests have the type `T`, and its responses the type `R`.
 pub struct Call<T, R> {

@@ -8,8 +8,9 @@ use super::items::{Decoded, Items};
 use super::json::Json;
 use crate::base::error::Error;
 use crate::client::Client;
-use crate::core::subscription::{self, NoticeGap, NoticeSubscription, SubscribeOptions};
+use crate::core::subscription::{self, NoticeGap, NoticeSubscription};
 use crate::generated::names::operation;
+use crate::generated::options::SubscribeOptions;
 use crate::notice::client::NoticeClient;
 
 /// A route whose notices have the type `T`. A handle that only subscribes may have a pattern as its route.

@@ -23,8 +23,9 @@ use crate::generated::methods::{
     QueueStepValue, QueueSubmission, QueueSubmitOptions, QueueWaitOptions, SendManyOptions, SendOptions,
 };
 use crate::generated::names::operation;
+use crate::generated::options::ConsumeOptions;
 use crate::queue::client::QueueClient;
-use crate::queue::consumer::{ConsumeOptions, QueueConsumer, SourceWatch, erased, start_consumer};
+use crate::queue::consumer::{QueueConsumer, SourceWatch, erased, start_consumer};
 use crate::queue::message::QueueMessage;
 use crate::stream::client::StreamClient;
 

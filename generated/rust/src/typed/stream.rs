@@ -9,14 +9,13 @@ use super::items::{Decoded, Items};
 use super::json::Json;
 use crate::base::error::Error;
 use crate::client::Client;
-use crate::consume::StreamConsumeOptions;
-use crate::durable::transaction::WriteOptions;
 use crate::generated::names::operation;
+use crate::generated::options::{ReadOptions, StreamConsumeOptions, WriteOptions};
 use crate::queue::consumer::QueueConsumer;
 use crate::queue::message::QueueMessage;
 use crate::stream::client::StreamClient;
 use crate::stream::entry::StreamEntry;
-use crate::stream::reader::{ReadOptions, StreamReader, StreamRecord};
+use crate::stream::reader::{StreamReader, StreamRecord};
 
 /// A stream whose records have the type `T`. A handle that only reads may have a selector as its route.
 pub struct Stream<T> {

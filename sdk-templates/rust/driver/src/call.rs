@@ -1,7 +1,7 @@
 //! One command of the runner, and its arguments.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::{Map, Value};
 
@@ -57,8 +57,25 @@ impl Call {
         self.list("entries").map(|entry| read(&self.nested(entry))).collect()
     }
 
+    /// Returns the strings of a list, None when it is missing.
+    pub fn texts(&self, name: &str) -> Option<impl Iterator<Item = &str>> {
+        Some(self.args.get(name)?.as_array()?.iter().filter_map(Value::as_str))
+    }
+
+    /// Returns the value that an argument names, None when it is missing.
+    pub fn choice<T: ToString, const N: usize>(&self, name: &str, values: [T; N]) -> Result<Option<T>, Failure> {
+        let Some(word) = self.text(name) else { return Ok(None) };
+        let value = values.into_iter().find(|value| value.to_string() == word);
+        value.map(Some).ok_or_else(|| Failure::Mistake(format!("{name} cannot be {word:?}")))
+    }
+
+    /// Returns a bool, None when it is missing.
+    pub fn boolean(&self, name: &str) -> Option<bool> {
+        self.args.get(name).and_then(Value::as_bool)
+    }
+
     pub fn flag(&self, name: &str) -> bool {
-        self.args.get(name) == Some(&Value::Bool(true))
+        self.boolean(name) == Some(true)
     }
 
     /// Returns a number, which may be written as decimal text.
@@ -74,6 +91,11 @@ impl Call {
     pub fn ms(&self, name: &str) -> Result<Option<Duration>, Failure> {
         let ms: Option<i64> = self.number(name)?;
         Ok(ms.map(|ms| u64::try_from(ms).map_or(Duration::MAX, Duration::from_millis)))
+    }
+
+    /// Returns a time of day that is written in Unix milliseconds.
+    pub fn time(&self, name: &str) -> Result<Option<SystemTime>, Failure> {
+        Ok(self.ms(name)?.and_then(|since| UNIX_EPOCH.checked_add(since)))
     }
 
     pub fn handle(&self, name: &str) -> Result<Handle, Failure> {

@@ -3,14 +3,14 @@ use std::sync::{Arc, Mutex};
 
 use fitzwire::testing::NAMED_SUBSCRIPTIONS;
 use fitzwire::{
-    AcquireOptions, CallOptions, Client, ClientStats, ConnectOptions, InventoryObserver, Lease, LeaseState,
-    ListOptions, ObserveOptions, ServeOptions, SubscribeOptions,
+    AcquireOptions, CallOptions, Client, ClientStats, ConnectOptions, InventoryObserver, Lease, LeaseState, ListOptions,
 };
 use serde_json::{Value, json};
 
 use crate::call::Call;
 use crate::driver::{Handle, Listing, hello};
 use crate::failure::{Failure, Outcome};
+use crate::options::{observe_options, serve_options, subscribe_options};
 use crate::streams::{Ahead, Items};
 use crate::values::{
     describe_error, entry, hex, inventory_change, lease, lease_change, notice_event, notice_refusal, observer_state,
@@ -30,7 +30,6 @@ macro_rules! set {
         })*
     };
 }
-pub(crate) use set;
 
 pub async fn run(command: &str, call: &Call) -> Outcome {
     let driver = &call.driver;
@@ -364,12 +363,6 @@ fn close(call: &Call) -> Outcome {
     Ok(Value::Null)
 }
 
-pub fn subscribe_options(call: &Call) -> Result<SubscribeOptions, Failure> {
-    let mut options = SubscribeOptions::default().no_echo(call.flag("no_echo"));
-    set!(call, options, number "buffer" => buffer,);
-    Ok(options)
-}
-
 /// Keeps a subscription and reports its end.
 pub fn keep_subscription<T: Send + 'static>(call: &Call, items: impl Items<T>, write: fn(T) -> Value) {
     let events = call.clone();
@@ -441,17 +434,7 @@ async fn observer_command(act: &str, call: &Call) -> Outcome {
 }
 
 fn open_observer(call: &Call) -> Outcome {
-    let mut options = ObserveOptions::default().include_renewals(call.flag("include_renewals"));
-    set!(call, options,
-        ms "expected_ttl_ms" => expected_ttl,
-        ms "reconcile_min_ms" => reconcile_min,
-        ms "reconcile_max_ms" => reconcile_max,
-        number "reconcile_jitter" => reconcile_jitter,
-        number "page_size" => page_size,
-        number "change_buffer" => change_buffer,
-        number "max_items" => max_items,
-    );
-    let observer = client(call)?.lease().observe(call.word("selector"), options)?;
+    let observer = client(call)?.lease().observe(call.word("selector"), observe_options(call)?)?;
     let mut changes = observer.status_changes();
     call.keep(Handle::Observer(Arc::new(observer)));
     let events = call.clone();
@@ -498,12 +481,10 @@ async fn rpc_command(act: &str, call: &Call) -> Outcome {
         "upload" => worker()?.1.request(request)?.upload(attachments::source(call)?).await?,
         "stream" => keep_subscription(call, client(call)?.rpc().stream(route, body, options), write),
         "serve" => {
-            let mut options = ServeOptions::default().attachments(call.flag("attachments"));
-            set!(call, options, number "concurrency" => concurrency,);
             let handlers = Arc::<Handlers>::default();
             let (shared, events) = (Arc::clone(&handlers), call.clone());
             let handler = move |request| Arc::clone(&shared).handle(events.clone(), request);
-            let worker = client(call)?.rpc().serve(call.word("selector"), handler, options).await?;
+            let worker = client(call)?.rpc().serve(call.word("selector"), handler, serve_options(call)?).await?;
             call.keep(Handle::Worker(Arc::new(worker), handlers));
         }
         "send" => worker()?.1.request(request)?.send(body).await?,

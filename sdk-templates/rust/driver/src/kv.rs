@@ -6,9 +6,10 @@ use serde_json::{Value, json};
 
 use crate::attachments::{attachment, with};
 use crate::call::Call;
-use crate::commands::{finish_body, keep_subscription, mistake, subscribe_options, unsupported};
+use crate::commands::{finish_body, keep_subscription, mistake, unsupported};
 use crate::driver::Handle;
 use crate::failure::{Failure, Outcome};
+use crate::options::subscribe_options;
 use crate::streams::gather;
 use crate::values::{describe_error, from_hex, hex, notice_event, since_epoch, whole_ms};
 

@@ -3,20 +3,17 @@
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
-use std::time::UNIX_EPOCH;
 
-use fitzwire::{
-    Error, ReadOptions, StreamConsumeOptions, StreamConsumerOrder, StreamConsumerStart, StreamEntry,
-    StreamEntryWithHeaders, StreamReader, StreamRecord,
-};
+use fitzwire::{Error, StreamEntry, StreamEntryWithHeaders, StreamReader, StreamRecord};
 use serde_json::{Value, json};
 
 use crate::attachments::with;
 use crate::call::Call;
-use crate::commands::{client, keep_subscription, mistake, set, unsupported};
+use crate::commands::{client, keep_subscription, mistake, unsupported};
 use crate::driver::{Handle, lock};
 use crate::failure::{Failure, Outcome};
 use crate::kv::write_options;
+use crate::options::{read_options, stream_consume_options};
 use crate::queues::{Deliveries, handle};
 use crate::streams::Items;
 use crate::values::{hex, since_epoch, whole_ms};
@@ -114,27 +111,7 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
 }
 
 async fn consume(call: &Call) -> Outcome {
-    let mut options = StreamConsumeOptions::default()
-        .types(call.list("types").filter_map(Value::as_str))
-        .except_types(call.list("except_types").filter_map(Value::as_str))
-        .type_prefix(call.word("type_prefix"));
-    set!(call, options, number "window" => window, number "concurrency" => concurrency, number "prefetch" => prefetch,);
-    set!(call, options, ms "reservation_ms" => reservation, ms "timeout_ms" => timeout,);
-    options = match call.text("order").as_deref() {
-        None => options,
-        Some("stream") => options.order(StreamConsumerOrder::Stream),
-        Some("none") => options.order(StreamConsumerOrder::None),
-        Some(other) => return Err(Failure::Mistake(format!("there is no order {other:?}"))),
-    };
-    options = match call.text("start").as_deref() {
-        None => options,
-        Some("first") => options.start(StreamConsumerStart::First),
-        Some("end") => options.start(StreamConsumerStart::End),
-        Some(other) => return Err(Failure::Mistake(format!("there is no start {other:?}"))),
-    };
-    if let Some(since) = call.ms("since_ms")?.and_then(|since| UNIX_EPOCH.checked_add(since)) {
-        options = options.since(since);
-    }
+    let options = stream_consume_options(call)?;
     let deliveries = Arc::<Deliveries>::default();
     let (shared, events, queue) = (Arc::clone(&deliveries), call.clone(), client(call)?.queue().clone());
     let handler = move |message| handle(Arc::clone(&shared), events.clone(), queue.clone(), message);
@@ -144,18 +121,7 @@ async fn consume(call: &Call) -> Outcome {
 }
 
 fn open_reader(call: &Call) -> Outcome {
-    let options = ReadOptions::default()
-        .cursor(call.word("cursor"))
-        .from(call.number("from")?.unwrap_or_default())
-        .from_end(call.flag("from_end"))
-        .since(call.ms("since_ms")?.and_then(|since| UNIX_EPOCH.checked_add(since)))
-        .data_id(call.number("data_id")?)
-        .fail_on_removed(call.flag("fail_on_removed"))
-        .skip_removed(call.flag("skip_removed"))
-        .types(call.list("types").filter_map(Value::as_str))
-        .except_types(call.list("except_types").filter_map(Value::as_str))
-        .type_prefix(call.word("type_prefix"))
-        .page_size(call.number("page_size")?);
+    let options = read_options(call)?;
     let (streams, selector) = (client(call)?.stream().clone(), call.word("selector"));
     let reader = if call.flag("follow") { streams.follow(selector, options) } else { streams.read(selector, options) };
     lock(&call.driver.positions).insert(call.name.clone(), position(&reader));

@@ -12,6 +12,10 @@ mod flows;
 mod kv;
 mod logs;
 mod named;
+#[allow(clippy::pedantic, reason = "the specification decides what is in it")]
+#[path = "../../src/generated/driver.rs"]
+#[rustfmt::skip]
+mod options;
 mod outboxes;
 mod queues;
 mod recorder;

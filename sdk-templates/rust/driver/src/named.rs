@@ -5,8 +5,9 @@ use fitzwire::testing::{NamedEvent, NamedValue, call_named, subscribe_named, wit
 use serde_json::{Value, json};
 
 use crate::call::Call;
-use crate::commands::{client, keep_subscription, subscribe_options};
+use crate::commands::{client, keep_subscription};
 use crate::failure::{Failure, Outcome};
+use crate::options::subscribe_options;
 use crate::values::gap;
 
 /// The command `method.call`.

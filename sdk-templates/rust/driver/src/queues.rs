@@ -1,16 +1,17 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
-use fitzwire::{ConsumeOptions, PauseOptions, QueueClient, QueueMessage, ReceiveOptions, RetryOptions, SendOptions};
+use fitzwire::{QueueClient, QueueMessage, SendOptions};
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
 
 use crate::attachments::{attachment, with};
 use crate::call::Call;
-use crate::commands::{client, keep_subscription, mistake, set, subscribe_options, unsupported};
+use crate::commands::{client, keep_subscription, mistake, unsupported};
 use crate::driver::{Handle, lock};
 use crate::failure::{Failure, Outcome};
 use crate::flows;
+use crate::options::{consume_options, pause_options, receive_options, retry_options, subscribe_options};
 use crate::values::{hex, notice_event, since_epoch};
 
 pub type Handled = Result<(), Box<dyn std::error::Error + Send + Sync>>;
@@ -77,10 +78,8 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
             return Ok(json!({ "message": id.to_string() }));
         }
         "receive" => {
-            let mut options = ReceiveOptions::default().attachments(call.flag("attachments"));
-            set!(call, options, number "count" => count, ms "wait_ms" => wait, ms "reservation_ms" => reservation,);
             let queue = client(call)?.queue().clone();
-            let messages = queue.receive(selector, options).await?;
+            let messages = queue.receive(selector, receive_options(call)?).await?;
             return Ok(
                 json!({ "items": messages.into_iter().map(|one| keep(call, queue.clone(), one)).collect::<Value>() }),
             );
@@ -89,18 +88,10 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
         "set_result" => message()?.set_result(call.bytes("bytes")?)?,
         "progress" => message()?.progress(call.word("text")).await?,
         "complete" => message()?.complete().await?,
-        "retry" => {
-            let options = RetryOptions::default()
-                .delay(call.ms("delay_ms")?.unwrap_or_default())
-                .undecodable(call.flag("undecodable"));
-            message()?.retry(call.word("reason"), options).await?;
-        }
+        "retry" => message()?.retry(call.word("reason"), retry_options(call)?).await?,
         "reject" => message()?.reject(call.word("reason")).await?,
         "snooze" => message()?.snooze(call.ms("delay_ms")?.unwrap_or_default()).await?,
-        "pause" => {
-            let options = PauseOptions::default().whole_queue(call.flag("whole_queue"));
-            message()?.pause(call.ms("delay_ms")?.unwrap_or_default(), options).await?;
-        }
+        "pause" => message()?.pause(call.ms("delay_ms")?.unwrap_or_default(), pause_options(call)?).await?,
         "step" => return flows::step(&queue()?, &message()?, call).await,
         "wait_step" => return flows::wait(&queue()?, &message()?, call).await,
         "sleep" => return flows::sleep(&queue()?, &message()?, call).await,
@@ -112,15 +103,10 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
         }
         "consume" => {
             // A cancelled handler is dropped, so `naive`, `stuck` and `complete_on_return` change nothing.
-            let mut options = ConsumeOptions::default()
-                .stop_when_stuck(call.flag("stop_when_stuck"))
-                .attachments(call.flag("attachments"));
-            set!(call, options, number "concurrency" => concurrency, ms "reservation_ms" => reservation,);
-            set!(call, options, number "prefetch" => prefetch, ms "timeout_ms" => timeout,);
             let deliveries = Arc::<Deliveries>::default();
             let (shared, events, queue) = (Arc::clone(&deliveries), call.clone(), client(call)?.queue().clone());
             let handler = move |message| handle(Arc::clone(&shared), events.clone(), queue.clone(), message);
-            let consumer = client(call)?.queue().consume(selector, handler, options).await?;
+            let consumer = client(call)?.queue().consume(selector, handler, consume_options(call)?).await?;
             call.keep(Handle::Consumer(Arc::new(consumer), deliveries));
         }
         "finish" => {

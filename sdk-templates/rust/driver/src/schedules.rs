@@ -2,8 +2,9 @@ use fitzwire::ScheduleEntry;
 use serde_json::{Value, json};
 
 use crate::call::Call;
-use crate::commands::{client, keep_subscription, subscribe_options, unsupported};
+use crate::commands::{client, keep_subscription, unsupported};
 use crate::failure::{Failure, Outcome};
+use crate::options::subscribe_options;
 use crate::streams::gather;
 use crate::values::{hex, notice_event};
 

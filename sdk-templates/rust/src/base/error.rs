@@ -20,7 +20,8 @@ pub(crate) struct Meaning {
     pub outcome: Option<Outcome>,
 }
 
-/// What the SDK fails with: a refusal by the broker, or a condition that it found by itself. A clone is cheap.
+/// The error of every operation: an error response of the broker, or a condition that the SDK has detected. A clone is
+/// cheap.
 #[derive(Clone)]
 pub struct Error(Arc<Details>);
 
@@ -48,7 +49,7 @@ impl Error {
         self.0.meaning.code
     }
 
-    /// The number of the code of a refusal.
+    /// The number of the error's code, if the broker has sent one.
     #[must_use]
     pub fn number(&self) -> Option<u32> {
         Some(self.0.meaning.number).filter(|&number| number != 0)
@@ -66,7 +67,7 @@ impl Error {
         std::iter::successors(Some(self.class()), |class| class.parent()).any(|one| one == class)
     }
 
-    /// When the operation may be tried again.
+    /// Whether and when the operation may be retried.
     #[must_use]
     pub fn retry(&self) -> Retry {
         self.0.meaning.retry
@@ -78,7 +79,7 @@ impl Error {
         self.0.meaning.outcome
     }
 
-    /// Whether the broker refused; otherwise the SDK found the error by itself.
+    /// Whether the broker has rejected the request. Otherwise the SDK has detected the error.
     #[must_use]
     pub fn from_broker(&self) -> bool {
         self.0.from_broker

@@ -1,7 +1,5 @@
 //! Builds a commit across domains.
 
-use std::time::Duration;
-
 use crate::base::codec::Record;
 use crate::base::error::{Error, invalid};
 use crate::base::pattern::Grammar;
@@ -13,6 +11,9 @@ use crate::generated::commit::{
     CommitPartInsert, CommitPartPut, CommitPartRemove, CommitPartSend,
 };
 use crate::generated::methods::{QueueEntry, QueueParent, encode_queue_entry, send_part};
+use crate::generated::options::{
+    CommitAppendOptions, CommitDeleteOptions, CommitIncrementOptions, CommitInsertOptions, CommitPutOptions,
+};
 use crate::generated::routes;
 use crate::kv::entry::{check_sizes, encode_ttl};
 use crate::lease::handle::Lease;
@@ -32,64 +33,6 @@ pub struct Commit {
     pub(super) fence: Option<Result<CommitFence, Error>>,
     pub(super) attachments: Option<Vec<CommitFile>>,
 }
-
-/// The options of [`Commit::put`].
-#[derive(Clone, Copy, Debug, Default)]
-pub struct CommitPutOptions {
-    ttl: Duration,
-    if_version: Option<u64>,
-}
-
-options!(CommitPutOptions {
-    /// How long the key lives, as in [`SetOptions::ttl`](crate::SetOptions::ttl). The default is no expiry.
-    ttl: Duration,
-    /// The version that the key must have, or 0 if it must be absent. The default is no condition.
-    if_version: impl Into<Option<u64>>,
-});
-
-/// The options of [`Commit::insert`].
-#[derive(Clone, Copy, Debug, Default)]
-pub struct CommitInsertOptions {
-    ttl: Duration,
-}
-
-options!(CommitInsertOptions {
-    /// How long the key lives, as in [`SetOptions::ttl`](crate::SetOptions::ttl). The default is no expiry.
-    ttl: Duration,
-});
-
-/// The options of [`Commit::delete`].
-#[derive(Clone, Copy, Debug, Default)]
-pub struct CommitDeleteOptions {
-    if_version: Option<u64>,
-}
-
-options!(CommitDeleteOptions {
-    /// The version that the key must have, or 0 if it must be absent. The default is no condition.
-    if_version: impl Into<Option<u64>>,
-});
-
-/// The options of [`Commit::increment`].
-#[derive(Clone, Copy, Debug, Default)]
-pub struct CommitIncrementOptions {
-    ttl: Duration,
-}
-
-options!(CommitIncrementOptions {
-    /// How long the key lives if this part creates it. An existing key keeps its expiry. The default is no expiry.
-    ttl: Duration,
-});
-
-/// The options of [`Commit::append`].
-#[derive(Clone, Copy, Debug, Default)]
-pub struct CommitAppendOptions {
-    expected_offset: Option<u64>,
-}
-
-options!(CommitAppendOptions {
-    /// The offset that the record must get, counting earlier parts. The default is any offset.
-    expected_offset: impl Into<Option<u64>>,
-});
 
 /// The options of [`Commit::send_with`].
 #[derive(Clone, Debug, Default)]
@@ -128,7 +71,8 @@ impl Commit {
     ) -> Self {
         let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
         self.with_part(&routes::KV, route.as_ref(), |route| {
-            let ttl = encode_ttl(options.ttl)?;
+            options.check()?;
+            let ttl = encode_ttl(options.ttl);
             Ok(CommitPart::Put(CommitPartPut {
                 route,
                 key,
@@ -151,13 +95,9 @@ impl Commit {
     ) -> Self {
         let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
         self.with_part(&routes::KV, route.as_ref(), |route| {
-            Ok(CommitPart::Insert(CommitPartInsert {
-                route,
-                key,
-                value,
-                ttl: encode_ttl(options.ttl)?,
-                ..Default::default()
-            }))
+            options.check()?;
+            let ttl = encode_ttl(options.ttl);
+            Ok(CommitPart::Insert(CommitPartInsert { route, key, value, ttl, ..Default::default() }))
         })
     }
 
@@ -196,7 +136,8 @@ impl Commit {
     ) -> Self {
         let key = key.as_ref().to_vec();
         self.with_part(&routes::KV, route.as_ref(), |route| {
-            let ttl = encode_ttl(options.ttl)?;
+            options.check()?;
+            let ttl = encode_ttl(options.ttl);
             Ok(CommitPart::Increment(CommitPartIncrement { route, key, amount, ttl, ..Default::default() }))
         })
     }
@@ -268,15 +209,15 @@ impl Commit {
         self
     }
 
-    /// Commits only while this grant of a lease is held, and otherwise fails with `commit.fenced`. A commit has one
-    /// fence, so a later call replaces it.
+    /// Commits only while this lease is held, and otherwise fails with `commit.fenced`. A commit has one fence, so a
+    /// later call replaces it.
     #[must_use]
     pub fn fence(self, lease: &Lease) -> Self {
         self.fence_token(lease.route(), lease.fencing_token(), lease.broker_lifetime())
     }
 
     /// As [`fence`](Self::fence), for a program that has only the [`Lease::fencing_token`] and
-    /// [`Lease::broker_lifetime`] of the grant.
+    /// [`Lease::broker_lifetime`] of the lease.
     #[must_use]
     pub fn fence_token(mut self, route: impl AsRef<str>, fencing_token: u64, broker_lifetime: impl AsRef<str>) -> Self {
         let fence = encode_route(&routes::LEASE, route.as_ref().to_owned()).and_then(|route| {

@@ -142,11 +142,11 @@ impl Default for ConnectOptions {
 }
 
 options!(ConnectOptions {
-    /// Goes on trying to connect, for programs that may start before their broker.
+    /// Keeps trying to connect, for programs that may start before their broker.
     wait_for_broker: bool,
     /// For one attempt to connect.
     connect_timeout: Duration,
-    /// For one request, time to wait in line for a lease not counted.
+    /// The time limit of one request. The time that an acquire waits for a lease does not count.
     request_timeout: Duration,
     /// For closing the client, the release of its leases included.
     close_timeout: Duration,
@@ -281,9 +281,9 @@ impl ConnectOptions {
         self
     }
 
-    /// Sets a function that turns the headers of a queue message or call into the span in which its handler runs, in
-    /// place of `fitz.queue.process` or `fitz.rpc.process`. It is called before each handler. If it panics, the handler
-    /// runs without a span.
+    /// Sets a function that turns the headers of a queue message or call into the span in which its handler runs,
+    /// instead of `fitz.queue.process` or `fitz.rpc.process`. It is called before each handler. If it panics, the
+    /// handler runs without a span.
     #[must_use]
     pub fn extract(
         mut self,
@@ -373,6 +373,11 @@ pub(crate) fn units<T: TryFrom<u128>>(name: &str, time: Duration, unit_ms: u64) 
 /// Returns the time of a field, or the longest that there is in milliseconds.
 pub(crate) fn time(units: impl Into<u64>, unit_ms: u64) -> Duration {
     Duration::from_millis(units.into().saturating_mul(unit_ms))
+}
+
+/// Checks an option that has a minimum and no maximum.
+pub(crate) fn check_minimum<T: PartialOrd + std::fmt::Debug>(name: &str, value: T, min: T) -> Result<(), Error> {
+    if value >= min { Ok(()) } else { Err(invalid(format!("{name} must be at least {min:?}, not {value:?}"))) }
 }
 
 /// Checks that an option is in its range.

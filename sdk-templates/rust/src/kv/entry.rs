@@ -8,13 +8,13 @@ use crate::base::codec::Record;
 use crate::base::error::{Error, invalid};
 use crate::base::operation::Request;
 use crate::core::method::{checked, decode_instant, unless_zero, whole_millis};
-use crate::core::options::{check_range, options};
 use crate::core::session::Session;
-use crate::durable::transaction::WriteOptions;
+use crate::durable::transaction::check_unattached;
 use crate::durable::writing::{until_accepted, write_once, writer_wait};
-use crate::generated::bounds::{KV_KEY_BYTES_MAX, KV_TTL_MS_MAX, KV_VALUE_BYTES_MAX};
+use crate::generated::bounds::{KV_KEY_BYTES_MAX, KV_VALUE_BYTES_MAX};
 use crate::generated::kv::{KvPutRequest, KvReadRequest, KvVerb, KvWriteRequest};
 use crate::generated::names::operation;
+use crate::generated::options::{SetOptions, WriteOptions};
 use crate::transfer::attachment::Attachment;
 use crate::transfer::bodies::{Files, attached, move_out, store_bodies, whole_body};
 
@@ -32,35 +32,14 @@ pub struct KvEntry {
     pub attachment: Option<Attachment>,
 }
 
-/// The options of [`KvClient::set`].
-#[derive(Clone, Copy, Debug, Default)]
-pub struct SetOptions {
-    ttl: Duration,
-    if_version: Option<u64>,
-    buffered: bool,
-    attachment: Option<Attachment>,
-}
-
-options!(SetOptions {
-    /// How long the key lives, rounded up to milliseconds and at most ten years (`kv_ttl_ms_max`). With the default,
-    /// zero, the key does not expire, even if its earlier value would have.
-    ttl: Duration,
-    /// The version that the key must have, or 0 if it must be absent. The default is no condition.
-    if_version: impl Into<Option<u64>>,
-    /// Returns before the fsync, as [`WriteOptions::buffered`] does.
-    buffered: bool,
-    /// An attachment that is stored with the value. Without one, the key loses the attachment that it had.
-    attachment: impl Into<Option<Attachment>>,
-});
-
 fn unconditional(options: WriteOptions) -> SetOptions {
     SetOptions::default().buffered(options.buffered).attachment(options.attachment)
 }
 
-/// Returns a time to live in milliseconds, or None for zero.
-pub(crate) fn encode_ttl(ttl: Duration) -> Result<Option<u64>, Error> {
-    check_range("ttl", ttl, Duration::ZERO, Duration::from_millis(KV_TTL_MS_MAX))?;
-    Ok(unless_zero(whole_millis(ttl)))
+/// Returns a time to live in milliseconds, or None for zero. In a transaction only the codec checks its range, so that
+/// a bad one fails the transaction as any invalid write does.
+pub(crate) fn encode_ttl(ttl: Duration) -> Option<u64> {
+    unless_zero(whole_millis(ttl))
 }
 
 /// Rejects a key or value that is too large, with the error that it gets in a transaction.
@@ -101,7 +80,7 @@ impl KvClient {
 
     /// Sets the value of a key, and clears its time to live. It also ends the hold of a held key, which
     /// [`HeldKey::set_value`](crate::HeldKey::set_value) keeps. While the keyspace has an open update, this waits for
-    /// its turn, at most for the request timeout.
+    /// it to end, at most for the request timeout.
     ///
     /// # Errors
     ///
@@ -161,7 +140,7 @@ impl KvClient {
         key: impl AsRef<[u8]>,
         options: WriteOptions,
     ) -> Result<(), Error> {
-        checked(operation::KV_DELETE, route.as_ref(), || options.check_unattached())?;
+        checked(operation::KV_DELETE, route.as_ref(), || check_unattached(options))?;
         write(self, KvVerb::Remove, route.as_ref(), key.as_ref(), &[], unconditional(options), None).await.map(drop)
     }
 
@@ -177,7 +156,7 @@ impl KvClient {
         version: u64,
         options: WriteOptions,
     ) -> Result<(), Error> {
-        checked(operation::KV_DELETE, route.as_ref(), || options.check_unattached())?;
+        checked(operation::KV_DELETE, route.as_ref(), || check_unattached(options))?;
         let options = unconditional(options).if_version(version);
         write(self, KvVerb::Remove, route.as_ref(), key.as_ref(), &[], options, None).await.map(drop)
     }
@@ -201,6 +180,7 @@ pub(super) async fn write(
     };
     let run = async {
         KvWriteRequest::check(route).map_err(invalid)?;
+        options.check()?;
         let mut request = KvWriteRequest {
             route: route.to_owned(),
             key: key.to_vec(),
@@ -208,7 +188,7 @@ pub(super) async fn write(
             verb,
             sync: !options.buffered,
             wait: writer_wait(engine),
-            ttl: encode_ttl(options.ttl)?,
+            ttl: encode_ttl(options.ttl),
             if_version: options.if_version,
             files: attached(options.attachment),
             holder,

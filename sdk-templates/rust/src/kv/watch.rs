@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::client::{KvChange, KvClient, KvPair, ScanOptions};
+use super::client::{KvChange, KvClient, KvPair};
 use crate::base::channel::Output;
 use crate::base::error::{Error, closed, failure, invalid, subscription_lost};
 use crate::base::operation::Request;
@@ -13,6 +13,7 @@ use crate::generated::bounds::{KV_WAIT_MS_MAX, OBS_VIEW_ITEMS_MAX};
 use crate::generated::errors::Code;
 use crate::generated::kv::{KvChangesReply, KvChangesRequest};
 use crate::generated::names::{SubscriptionLostReason, operation};
+use crate::generated::options::ScanOptions;
 use crate::transfer::attachment::Attachment;
 use crate::transfer::bodies::{Files, whole_body};
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::acquire::{Key, Terms, Turn, grant};
 use super::handle::Lease;
-use super::list::{LeaseChange, ListOptions, Listing, Pager};
-use super::observer::{InventoryObserver, ObserveOptions};
+use super::list::{LeaseChange, Listing, Pager};
+use super::observer::InventoryObserver;
 use super::service::Leases;
 use crate::base::channel::{Queue, Updates};
 use crate::base::error::{Error, invalid, subscription_lost};
@@ -17,11 +17,12 @@ use crate::core::options::{check_owner, check_seconds, check_ttl, options};
 use crate::core::registration::Watcher;
 use crate::core::scopes::Scopes;
 use crate::core::spans::EventCounter;
-use crate::core::subscription::SubscribeOptions;
+use crate::core::subscription::checked_buffer;
 use crate::generated::defaults::ACQUIRE_WAIT;
 use crate::generated::errors::Code;
 use crate::generated::lease::{LeaseAcquireRequest, LeaseSubscribeRequest};
 use crate::generated::names::{SubscriptionLostReason, event as name, operation};
+use crate::generated::options::{ListOptions, ObserveOptions, SubscribeOptions};
 
 /// How to take a lease.
 #[derive(Clone, Debug)]
@@ -49,31 +50,31 @@ impl AcquireOptions {
 }
 
 options!(AcquireOptions {
-    /// How long to wait in line while another owner holds, in whole seconds.
+    /// How long to wait while another owner holds the lease, in whole seconds.
     wait: Duration,
     /// False: the lease ends with its ttl unless it is extended.
     auto_renew: bool,
-    /// Of [`run`](LeaseClient::run): lets the work end by itself when the lease is lost, instead of dropping it.
+    /// Lets the work of [`run`](LeaseClient::run) finish when the lease is lost, instead of dropping it.
     finish_work: bool,
 });
 
-/// The operations on leases of one client. Every call can be given up by dropping it; a lease that was about to be
+/// The operations on leases of one client. Every call can be cancelled by dropping it; a lease that was about to be
 /// granted is released then.
 #[derive(Clone)]
 pub struct LeaseClient(pub(crate) Arc<Open>);
 
 impl LeaseClient {
-    /// Takes the lease of a concrete route, and waits in line while another owner holds it.
+    /// Takes the lease of a concrete route, and waits while another owner holds it.
     ///
     /// Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
-    /// released or lost (L-99). A wait of more than 30 s is served by asking again, which keeps the place in
-    /// the wait queue (L-101). Once a stopping broker has made the client cancel its [work](Self::run), an acquire
-    /// waits for the next session.
+    /// released or lost. A wait of more than 30 s is served by asking again, which keeps its position in the wait
+    /// queue. Once a stopping broker has made the client cancel its [work](Self::run), an acquire waits for the next
+    /// session.
     ///
     /// # Errors
     ///
-    /// `lease.timeout` when the wait is over, or what a request has failed with. `conn.goaway` if the cancelled work
-    /// itself awaits the acquire, because the next session begins only after that work has returned.
+    /// `lease.timeout` when the wait is over, or the error of a request. `conn.goaway` if the cancelled work itself
+    /// awaits the acquire, because the next session begins only after that work has returned.
     pub async fn acquire(&self, route: impl AsRef<str>, options: AcquireOptions) -> Result<Lease, Error> {
         acquire_unless(self, route.as_ref(), options, self.0.engine().clock().now(), pending()).await
     }
@@ -83,7 +84,7 @@ impl LeaseClient {
     ///
     /// # Errors
     ///
-    /// What the request has failed with.
+    /// The error of the request.
     pub async fn try_acquire(&self, route: impl AsRef<str>, options: AcquireOptions) -> Result<Option<Lease>, Error> {
         match self.acquire(route, options.wait(Duration::ZERO)).await {
             Err(error) if error.code() == Code::LeaseHeld => Ok(None),
@@ -91,7 +92,7 @@ impl LeaseClient {
         }
     }
 
-    /// Takes the lease, does the work, and releases the lease when that has ended (L-105). The work is dropped when the
+    /// Takes the lease, does the work, and releases the lease when the work has ended. The work is dropped when the
     /// lease is lost, unless it has [`finish_work`](AcquireOptions::finish_work).
     ///
     /// A client that closes or drains reports the lease as lost, but renews it until the work has returned or was
@@ -99,16 +100,16 @@ impl LeaseClient {
     /// the lease is released anyway, with a warning. During a drain the work can still use the client. A close or drain
     /// that the work itself awaits does not wait for it, unless it runs in a spawned task.
     ///
-    /// When the broker stops in order, the client cancels the work as a drain does, with the reason `BrokerRestarted`
-    /// or `Disconnected`. It keeps its session until the work has ended, or until the broker closes it after its grace
-    /// period. If the broker does not, the client leaves a close timeout later, with a warning. Work that has not
-    /// started by the cancellation waits for a lease of the next session. An acquire or `run` inside the cancelled work
-    /// fails with `conn.goaway` instead, unless it runs in a spawned task.
+    /// When the broker shuts down gracefully, the client cancels the work as a drain does, with the reason
+    /// `BrokerRestarted` or `Disconnected`. It keeps its session until the work has ended, or until the broker closes
+    /// it after its grace period. If the broker does not, the client leaves a close timeout later, with a warning. Work
+    /// that has not started by the cancellation waits for a lease of the next session. An acquire or `run` inside the
+    /// cancelled work fails with `conn.goaway` instead, unless it runs in a spawned task.
     ///
     /// # Errors
     ///
-    /// What the acquire or the work has failed with, else the loss of the lease (L-106). `conn.closed` if a shutdown
-    /// has begun to cancel such work before this one starts.
+    /// The error of the acquire or of the work, or else the loss of the lease. `conn.closed` if a shutdown has begun to
+    /// cancel such work before this one starts.
     pub async fn run<T, E: From<Error>, F: Future<Output = Result<T, E>>>(
         &self,
         route: impl AsRef<str>,
@@ -156,12 +157,12 @@ impl LeaseClient {
     /// Returns every change of the leases that match a selector.
     ///
     /// The subscription ends with an error when a change may have been missed: on a disconnect, when the broker ends
-    /// it, when the reader is too slow. It is not restored (L-75); subscribe and list again, or use an observer, which
-    /// does both.
+    /// it, when the reader is too slow. It is not restored; subscribe and list again, or use an observer, which does
+    /// both.
     ///
     /// # Errors
     ///
-    /// What the request has failed with.
+    /// The error of the request.
     pub async fn subscribe(
         &self,
         selector: impl AsRef<str>,
@@ -170,7 +171,7 @@ impl LeaseClient {
         let (selector, engine) = (selector.as_ref(), self.0.engine());
         engine
             .operation(operation::LEASE_SUBSCRIBE, selector, async {
-                let changes = Queue::new(options.checked_buffer()?);
+                let changes = Queue::new(checked_buffer(&options)?);
                 LeaseSubscribeRequest::check(selector).map_err(invalid)?;
                 let request = LeaseSubscribeRequest { selector: selector.to_owned(), ..Default::default() };
                 loop {
@@ -187,7 +188,7 @@ impl LeaseClient {
     }
 
     /// Starts an observer, which lives until it is closed or dropped. It waits for nothing: a selector that the broker
-    /// refuses is reported by [`ready`](InventoryObserver::ready).
+    /// rejects is reported by [`ready`](InventoryObserver::ready).
     ///
     /// # Errors
     ///

@@ -154,8 +154,9 @@ impl Held {
 /// What a handle asks the task of its lease with.
 pub(crate) struct Extend(mpsc::Sender<Extension>);
 
-/// A lease that is held. It comes only from an acquire (L-94) and renews itself until it is released or lost. Its
-/// methods look at the clock before they answer (L-104). A clone is the same lease; dropping the last one releases it.
+/// A lease that is held. Only an acquire returns one, and it renews itself until it is released or lost. Its methods
+/// read the clock, so they report an expiry even after the process has stalled. A clone is the same lease; dropping the
+/// last one releases it.
 #[derive(Clone)]
 pub struct Lease(Arc<Owner>);
 
@@ -193,8 +194,8 @@ impl Lease {
         &self.0.held.key.owner
     }
 
-    /// A number that grows with every grant of the route, also across broker restarts. A resource that refuses
-    /// smaller ones than it has seen is safe from holders that do not know yet that they lost the lease.
+    /// A number that grows each time the route's lease is acquired, also across broker restarts. A resource that
+    /// rejects smaller ones than it has seen is safe from holders that do not know yet that they lost the lease.
     #[must_use]
     pub fn fencing_token(&self) -> u64 {
         self.0.held.token()
@@ -226,27 +227,28 @@ impl Lease {
 
     /// Waits until the lease has ended, and returns how it was lost, None when it was released. A loss comes before the
     /// broker can give the lease to somebody else because the ttl is over or because it has heard nothing of the
-    /// session for too long, and never waits for the network (L-95, L-96). Any number can wait, also in tasks that do
-    /// not have the handle.
+    /// session for too long, and never waits for the network. Any number can wait, also in tasks that do not have the
+    /// handle.
     ///
     /// Once this future has been polled, a shutdown reports the loss but keeps renewing until the handle is released or
     /// dropped. So the next holder cannot start during the last writes. A drain waits for that for the close timeout,
     /// and a close for a quarter of it; then a warning is logged. So release the handle before you close the client
     /// from its own work. Any other handle is released without waiting.
     ///
-    /// When the broker stops in order, the client reports the loss too, and keeps its session until the handle is
-    /// released or dropped, at most for the close timeout. So release or drop the handle after any loss, and before you
-    /// acquire again: that acquire waits for the next session.
+    /// When the broker shuts down gracefully, the client reports the loss too, and keeps its session until the handle
+    /// is released or dropped, at most for the close timeout. So release or drop the handle after any loss, and before
+    /// you acquire again: that acquire waits for the next session.
     pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
         Arc::clone(&self.0.held.tenure).watch()
     }
 
     /// Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease. A failure does not end
-    /// the lease unless the broker answers that it is gone. When the call is given up, a request that was sent goes on.
+    /// the lease unless the broker answers that it is gone. Cancelling the call does not cancel a request that was
+    /// already sent.
     ///
     /// # Errors
     ///
-    /// `lease.lost` when the lease has ended, else what the request has failed with.
+    /// `lease.lost` when the lease has ended, or the error of the request.
     pub async fn extend(&self, ttl: Duration) -> Result<(), Error> {
         self.0
             .held
@@ -267,13 +269,13 @@ impl Lease {
             .await
     }
 
-    /// Ends the lease. It has ended here at once, and the call waits for the answer of the broker; when it is given up,
-    /// the release goes on. A lease that is released or lost already needs nothing (L-107), unless a shutdown of the
-    /// client or the broker [waits for its release](Self::ended).
+    /// Releases the lease. It ends at once for this client, and the call waits for the broker's answer. If the call is
+    /// cancelled, the release continues. A lease that is already released or lost needs no release, unless a shutdown
+    /// of the client or the broker [waits for its release](Self::ended).
     ///
     /// # Errors
     ///
-    /// What the request has failed with. The broker frees the lease at the latest when its ttl is over.
+    /// The error of the request. The broker frees the lease at the latest when its ttl is over.
     pub async fn release(&self) -> Result<(), Error> {
         if self.state() != LeaseState::Held {
             self.tenure().engine.state::<Scopes>().release_cancelled(self.tenure()).await;

@@ -68,7 +68,7 @@ pub(super) fn differences<'a>(
 }
 
 /// An immutable view of the leases that match a selector, in segment order. It is advisory and can be stale at any
-/// time: ownership is decided only by acquire, extend and release (OB-70). A clone is cheap.
+/// time: ownership is decided only by acquire, extend and release. A clone is cheap.
 #[derive(Clone, Debug)]
 pub struct Inventory {
     pub(crate) items: Arc<Items>,

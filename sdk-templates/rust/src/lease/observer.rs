@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
 
 use super::inventory::{Inventory, Item, Items, differences, find, sort};
-use super::list::{LeaseChange, LeaseEntry, ListOptions, Listing};
+use super::list::{LeaseChange, LeaseEntry, Listing};
 use super::selector::Selector;
 use super::service::add_observer;
 use crate::base::channel::{Missable, Queue, Readers, Updates};
@@ -15,89 +15,32 @@ use crate::base::error::{Error, failure, invalid};
 use crate::base::operation::Request;
 use crate::base::telemetry::event;
 use crate::core::engine::{Engine, Open};
-use crate::core::options::{check_range, options};
 use crate::core::registration::Watcher;
 use crate::core::session::Session;
 use crate::core::spans::background;
-use crate::generated::bounds::{LEASE_LIST_PAGE_MAX, LEASE_TTL_SECS_MAX, OBS_CHANGE_BUFFER, OBS_VIEW_ITEMS_MAX};
-use crate::generated::defaults::{
-    GAP_BACKOFF, GAP_BACKOFF_RESET, OBSERVER_PAGE, RECONCILE_JITTER, RECONCILE_MAX, RECONCILE_MIN,
-};
+use crate::generated::defaults::{GAP_BACKOFF, GAP_BACKOFF_RESET};
 use crate::generated::errors::{Class, Code};
 use crate::generated::lease::{LeaseListRequest, LeaseSubscribeRequest};
 use crate::generated::names::{ObserverState, StaleReason, SubscriptionLostReason, event as name, operation};
+use crate::generated::options::{ListOptions, ObserveOptions};
 
-/// How to observe.
-#[derive(Clone, Debug)]
-pub struct ObserveOptions {
-    expected_ttl: Option<Duration>,
-    reconcile_min: Duration,
-    reconcile_max: Duration,
-    reconcile_jitter: f64,
-    page_size: u32,
-    change_buffer: usize,
-    include_renewals: bool,
-    max_items: usize,
+/// Checks each option's range, and the rules that a range cannot express.
+fn check_options(options: &ObserveOptions) -> Result<(), Error> {
+    let ObserveOptions { reconcile_min: min, reconcile_max: max, reconcile_jitter: jitter, .. } = *options;
+    if jitter <= 0.0 {
+        return Err(invalid(format!("reconcile_jitter must be above 0, not {jitter}")));
+    }
+    options.check()?;
+    if max < min {
+        return Err(invalid(format!("reconcile_max must be at least reconcile_min ({min:?}), not {max:?}")));
+    }
+    Ok(())
 }
 
-impl Default for ObserveOptions {
-    fn default() -> Self {
-        Self {
-            expected_ttl: None,
-            reconcile_min: RECONCILE_MIN,
-            reconcile_max: RECONCILE_MAX,
-            reconcile_jitter: RECONCILE_JITTER,
-            page_size: OBSERVER_PAGE,
-            change_buffer: usize::try_from(OBS_CHANGE_BUFFER).unwrap_or(usize::MAX),
-            include_renewals: false,
-            max_items: usize::try_from(OBS_VIEW_ITEMS_MAX).unwrap_or(usize::MAX),
-        }
-    }
-}
-
-options!(ObserveOptions {
-    /// The shortest ttl that the observed leases use. A full listing is made again and again, at intervals of half of
-    /// it between `reconcile_min` and `reconcile_max`, and of `reconcile_max` when it is not given.
-    expected_ttl: impl Into<Option<Duration>>,
-    /// Shortest interval.
-    reconcile_min: Duration,
-    /// Longest interval.
-    reconcile_max: Duration,
-    /// Relative spread of the intervals.
-    reconcile_jitter: f64,
-    /// Items on a page of a listing.
-    page_size: u32,
-    /// Changes that are kept for each reader of the changes.
-    change_buffer: usize,
-    /// Changes include renewals, as far as listings show them.
-    include_renewals: bool,
-    /// Leases that may match; more end the observer.
-    max_items: usize,
-});
-
-impl ObserveOptions {
-    fn check(&self) -> Result<(), Error> {
-        const HOUR: Duration = Duration::from_secs(3600);
-        check_range("reconcile_min", self.reconcile_min, Duration::from_secs(1), HOUR)?;
-        check_range("reconcile_max", self.reconcile_max, self.reconcile_min, 24 * HOUR)?;
-        if !(self.reconcile_jitter > 0.0 && self.reconcile_jitter <= 0.5) {
-            return Err(invalid(format!(
-                "reconcile_jitter must be above 0 and at most 0.5, not {}",
-                self.reconcile_jitter
-            )));
-        }
-        if let Some(ttl) = self.expected_ttl {
-            check_range("expected_ttl", ttl, Duration::from_secs(1), Duration::from_secs(LEASE_TTL_SECS_MAX))?;
-        }
-        check_range("page_size", u64::from(self.page_size), 1, LEASE_LIST_PAGE_MAX)?;
-        check_range("change_buffer", self.change_buffer, 1, 1 << 16)?;
-        check_range("max_items", self.max_items, 1, 10_000_000).map(drop)
-    }
-
-    /// Time between two listings without its jitter (OB-40).
-    fn interval(&self) -> Duration {
-        self.expected_ttl.map_or(self.reconcile_max, |ttl| (ttl / 2).clamp(self.reconcile_min, self.reconcile_max))
-    }
+/// Returns the time between two listings without its jitter (OB-40).
+fn listing_interval(options: &ObserveOptions) -> Duration {
+    let ObserveOptions { expected_ttl, reconcile_min: min, reconcile_max: max, .. } = *options;
+    expected_ttl.map_or(max, |ttl| (ttl / 2).clamp(min, max))
 }
 
 /// The state of an observer at one moment.
@@ -110,7 +53,7 @@ pub struct ObserverStatus {
     pub reason: Option<StaleReason>,
     /// There is an inventory.
     pub synced: bool,
-    /// A listing is running, or has failed and is tried again.
+    /// Whether a listing is running, or is being retried after a failure.
     pub refreshing: bool,
     /// Grows with every gap.
     pub generation: u64,
@@ -128,7 +71,7 @@ pub struct ObserverStatus {
     pub notifications: u64,
     /// Changes that slow readers lost, and that the broker dropped.
     pub dropped: u64,
-    /// Changes that the reader of the status has missed before this one, because it was behind.
+    /// The number of changes that the reader has missed before this one, because it was too slow.
     pub missed: u64,
 }
 
@@ -143,7 +86,7 @@ impl Missable for ObserverStatus {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum InventoryChange {
-    /// Begin anew with this inventory.
+    /// This inventory replaces all earlier changes.
     Reset(Inventory),
     /// A lease was granted.
     Added(LeaseEntry),
@@ -209,7 +152,7 @@ pub(super) struct Observed {
 
 /// Keeps an inventory of the leases that match a selector: it subscribes, lists once, and applies every change from
 /// then on. After every gap (a lost connection, a restart of the broker, a registration that the broker has ended) the
-/// inventory is stale until a new listing is complete; nothing is replayed (OB-71 to OB-74).
+/// inventory is stale until a new listing is complete; nothing is replayed.
 pub struct InventoryObserver {
     observed: Arc<Observed>,
     _client: Arc<Open>,
@@ -219,7 +162,7 @@ impl InventoryObserver {
     pub(crate) fn start(client: &Arc<Open>, selector: &str, options: ObserveOptions) -> Result<Self, Error> {
         let engine = client.engine();
         let check = || {
-            options.check()?;
+            check_options(&options)?;
             LeaseListRequest::check(selector).map_err(invalid)?; // of leases, and of no other domain
             selector.parse()
         };
@@ -300,7 +243,7 @@ impl InventoryObserver {
 
     /// Returns what changes, beginning with a reset to the current inventory as soon as there is one. Every reader gets
     /// every change; one that falls behind loses what it has not read and gets a reset instead. The changes end when
-    /// the observer is closed, and with an error when it has ended by itself.
+    /// the observer is closed, and with an error when it has failed.
     #[must_use]
     pub fn changes(&self) -> Updates<Result<InventoryChange, Error>> {
         let mut view = self.observed.lock();
@@ -426,7 +369,7 @@ impl Observed {
                 let wait = match self.list(session).await {
                     Ok(()) => {
                         failures = 0;
-                        self.engine.spread(self.options.interval(), self.options.reconcile_jitter) // OB-41
+                        self.engine.spread(listing_interval(&self.options), self.options.reconcile_jitter) // OB-41
                     }
                     Err(error) => {
                         if !gap.happened() {
@@ -471,7 +414,7 @@ impl Observed {
             }
             view.now.last_error = Some(error.clone());
             let since = self.engine.clock().now().saturating_sub(view.synced_at);
-            let overdue = view.live && since >= 3 * self.options.interval(); // OB-36
+            let overdue = view.live && since >= 3 * listing_interval(&self.options); // OB-36
             let reason = if overdue { Some(StaleReason::NoRecentPass) } else { view.now.reason };
             self.shift(view, reason);
             view.version == 0

@@ -6,7 +6,7 @@ use crate::base::pattern::{Pattern, parse_route, parse_selector};
 use crate::generated::names::operation;
 use crate::generated::routes;
 
-/// A pattern of routes that was checked once. Calls that take the text of a selector take this as well.
+/// A pattern of routes that was checked once. Calls that take a selector as a string take this as well.
 #[derive(Clone, Debug)]
 pub struct Selector(Pattern);
 
@@ -23,13 +23,13 @@ impl FromStr for Selector {
 }
 
 impl Selector {
-    /// The text that was read. It is the identity of a subscription and never rewritten.
+    /// Returns the string that was parsed, unchanged. It identifies a subscription.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0.text
     }
 
-    /// Whether a concrete route is one of those that are selected. A text that is no route is not.
+    /// Whether a concrete route is one of those that are selected. It is false for a string that is not a route.
     #[must_use]
     pub fn matches(&self, route: &str) -> bool {
         parse_route(self.0.grammar, route).is_ok_and(|segments| self.0.matches(&segments))

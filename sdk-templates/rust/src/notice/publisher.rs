@@ -23,13 +23,13 @@ use crate::generated::notice::{NoticePublishRequest, NoticeUnsubscribeRequest};
 use crate::generated::routes;
 use crate::generated::session::decode_refusal;
 
-/// Publishes that the broker has refused.
+/// Reports notices that the broker has rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NoticeRefusal {
-    /// Empty when the broker has not named it, or when too many routes were refused (N-13).
+    /// Their route. It is empty if the broker has not named it, or has rejected notices to too many routes.
     pub route: String,
-    /// Why they were refused.
+    /// Why they were rejected.
     pub code: Code,
     /// How many.
     pub count: u64,
@@ -117,9 +117,10 @@ impl Report {
 }
 
 impl NoticeClient {
-    /// Hands a copy of a notice, bytes or text, to the session. It does not wait for the broker, unless that is far
-    /// behind; [`flush`](Self::flush) reports whether it took the notice. Calls that wait keep the order in which they
-    /// were first polled. A call that fails or is given up has sent nothing. A notice that the broker rejects is logged.
+    /// Hands a copy of a notice, bytes or a string, to the session. It waits for the broker only if many notices are
+    /// unconfirmed; [`flush`](Self::flush) reports whether it took the notice. Calls that wait keep the order in which
+    /// they were first polled. A call that fails or is cancelled has sent nothing. A notice that the broker rejects is
+    /// logged.
     ///
     /// # Errors
     ///
@@ -145,8 +146,8 @@ impl NoticeClient {
             .await
     }
 
-    /// Waits until the broker has taken or refused every notice whose [`publish`](Self::publish) has returned, and
-    /// returns the refusals since the last flush. A call that fails or is given up leaves them to the next one.
+    /// Waits until the broker has accepted or rejected every notice whose [`publish`](Self::publish) has returned, and
+    /// returns the rejections since the last flush. A call that fails or is cancelled leaves them to the next one.
     ///
     /// # Errors
     ///

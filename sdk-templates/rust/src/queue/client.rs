@@ -7,11 +7,10 @@ use super::message::{Holder, QueueMessage};
 use crate::base::error::{Error, invalid};
 use crate::base::operation::Request;
 use crate::core::engine::Open;
-use crate::core::options::{check_range, check_seconds, options};
-use crate::core::subscription::{NoticeSubscription, SubscribeOptions, subscribe};
-use crate::generated::bounds::{QUEUE_BATCH_MAX, QUEUE_RESERVATION_SECS_MAX, QUEUE_WAIT_SECS_MAX};
-use crate::generated::defaults::QUEUE_RESERVATION;
+use crate::core::subscription::{NoticeSubscription, subscribe};
+use crate::generated::bounds::QUEUE_WAIT_SECS_MAX;
 use crate::generated::names::operation;
+use crate::generated::options::{ReceiveOptions, SubscribeOptions};
 use crate::generated::queue::{QueueSubscribeRequest, QueueTakeRequest};
 
 /// Sends and receives messages that wait in the broker, in one queue for each route such as `queue://acme/jobs/mail`.
@@ -19,33 +18,6 @@ use crate::generated::queue::{QueueSubscribeRequest, QueueTakeRequest};
 /// rounded. The delay and the expiry of a message are rounded up to milliseconds.
 #[derive(Clone)]
 pub struct QueueClient(pub(crate) Arc<Open>);
-
-/// How to receive messages.
-#[derive(Clone, Debug)]
-pub struct ReceiveOptions {
-    count: u32,
-    wait: Duration,
-    reservation: Duration,
-    attachments: bool,
-}
-
-impl Default for ReceiveOptions {
-    fn default() -> Self {
-        Self { count: 1, wait: Duration::ZERO, reservation: QUEUE_RESERVATION, attachments: false }
-    }
-}
-
-options!(ReceiveOptions {
-    /// At most so many messages, up to `queue_batch_max`; the default is one.
-    count: u32,
-    /// How long to wait for the first message; the default is not at all.
-    wait: Duration,
-    /// Time after which the messages are delivered again.
-    reservation: Duration,
-    /// Also receives messages that have an [attachment](QueueMessage::attachment). By default they wait for a receiver
-    /// that asks for them.
-    attachments: bool,
-});
 
 impl QueueClient {
     /// Reserves the oldest messages of the queues that match a selector; none when the wait is over. The caller
@@ -59,7 +31,7 @@ impl QueueClient {
     ///
     /// # Errors
     ///
-    /// `config.invalid` for a bad selector or option, or what a request has failed with.
+    /// `config.invalid` for a bad selector or option, or the error of a request.
     pub async fn receive(
         &self,
         selector: impl AsRef<str>,
@@ -67,8 +39,8 @@ impl QueueClient {
     ) -> Result<Vec<QueueMessage>, Error> {
         let selector = selector.as_ref();
         let run = async {
-            check_terms(selector, options.count, options.reservation)?;
-            check_seconds("wait", options.wait, 0, u64::MAX)?;
+            QueueTakeRequest::check(selector).map_err(invalid)?;
+            options.check()?;
             self.0.engine().state::<Receives>().note();
             let mut left = options.wait.as_secs();
             loop {
@@ -98,11 +70,11 @@ impl QueueClient {
     }
 
     /// Returns a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern. The
-    /// subscription comes back by itself and has gaps, like one to notices. A consumer does not need it.
+    /// subscription is restored after a reconnect and reports gaps, like one to notices. A consumer does not need it.
     ///
     /// # Errors
     ///
-    /// `config.invalid` for a bad pattern or option, or what the request has failed with.
+    /// `config.invalid` for a bad pattern or option, or the error of the request.
     pub async fn subscribe(
         &self,
         pattern: impl AsRef<str>,
@@ -115,15 +87,4 @@ impl QueueClient {
         )
         .await
     }
-}
-
-pub(super) fn check_reservation(reservation: Duration) -> Result<(), Error> {
-    check_seconds("reservation", reservation, 1, QUEUE_RESERVATION_SECS_MAX)
-}
-
-/// Checks what `receive` and `consume` have in common.
-pub(super) fn check_terms(selector: &str, count: u32, reservation: Duration) -> Result<(), Error> {
-    QueueTakeRequest::check(selector).map_err(invalid)?;
-    check_range("number of messages", count.into(), 1, QUEUE_BATCH_MAX)?;
-    check_reservation(reservation)
 }

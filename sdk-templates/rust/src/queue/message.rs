@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
-use super::client::{QueueClient, check_reservation};
+use super::client::QueueClient;
 use super::job::Job;
 use super::own_key::check_commit;
 use super::result::{JobResult, completion};
@@ -20,16 +20,18 @@ use crate::base::mutex::lock;
 use crate::base::operation::Request;
 use crate::commit::client::Commit;
 use crate::core::method::{checked, unless_zero, whole_millis};
-use crate::core::options::{check_range, options};
+use crate::core::options::{check_range, check_seconds};
 use crate::core::session::Session;
 use crate::durable::writing::write_once;
 use crate::generated::bounds::{
-    QUEUE_PROGRESS_BYTES_MAX, QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX, QUEUE_WORKER_PAUSE_MS_MAX,
+    QUEUE_PROGRESS_BYTES_MAX, QUEUE_REASON_BYTES_MAX, QUEUE_RESERVATION_SECS_MAX, QUEUE_RETRY_DELAY_MS_MAX,
+    QUEUE_WORKER_PAUSE_MS_MAX,
 };
 use crate::generated::commit::CommitPartComplete;
 use crate::generated::defaults::{QUEUE_FETCH_PAUSE, QUEUE_STEP_PAUSE};
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
+use crate::generated::options::{PauseOptions, RetryOptions};
 use crate::generated::queue::{
     QueueCompleteRequest, QueueDelivery, QueueDivergence, QueueExtendRequest, QueueOutcome, QueueProgressRequest,
     QueueSettleRequest, QueueSettlement,
@@ -113,33 +115,6 @@ impl fmt::Debug for QueueMessage {
         write!(f, "QueueMessage({} {})", self.route, self.id)
     }
 }
-
-/// The options of [`QueueMessage::retry`].
-#[derive(Clone, Debug, Default)]
-pub struct RetryOptions {
-    delay: Duration,
-    undecodable: bool,
-}
-
-options!(RetryOptions {
-    /// How long the broker holds the message back, rounded up to milliseconds and at most a year. The default, zero,
-    /// selects the broker's backoff, which grows with the message's attempts.
-    delay: Duration,
-    /// Reports that this worker cannot decode the body, which a newer one may. A message without a limit of attempts
-    /// becomes a dead letter after an hour of such retries (`queue_undecodable_ms`).
-    undecodable: bool,
-});
-
-/// The options of [`QueueMessage::pause`].
-#[derive(Clone, Debug, Default)]
-pub struct PauseOptions {
-    whole_queue: bool,
-}
-
-options!(PauseOptions {
-    /// Pauses the job's queue instead of only its group. The default is false.
-    whole_queue: bool,
-});
 
 impl QueueMessage {
     /// Identifies this delivery's reservation for [`QueueClient::await_step`], which a program that uses
@@ -665,7 +640,7 @@ impl Reservation {
     async fn extend(&self, time: Duration) -> Result<(), Error> {
         let (route, message_id, token) = (self.route.clone(), self.id, self.token);
         let run = async {
-            check_reservation(time)?;
+            check_seconds("reservation", time, 1, QUEUE_RESERVATION_SECS_MAX)?;
             self.session
                 .exchange(&QueueExtendRequest {
                     route,

@@ -6,12 +6,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use super::outbox::{OutboxCounts, OutboxOptions};
+use super::outbox::OutboxCounts;
 use crate::base::clock::random;
 use crate::base::error::{Error, failure, invalid};
 use crate::durable::levels::Level;
 use crate::generated::bounds::{QUEUE_BATCH_MAX, QUEUE_KEY_MS};
 use crate::generated::errors::{Code, Outcome};
+use crate::generated::options::OutboxOptions;
 use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEntry, QueueFile};
 use crate::transfer::bodies::LargeBody;
 

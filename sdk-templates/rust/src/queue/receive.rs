@@ -259,14 +259,14 @@ impl Receive {
     /// Reports a consumer whose slots are all overdue, or stops it.
     fn check_stuck(&mut self, now: Duration) {
         let Consumer { options, log, selector, .. } = &*self.consumer;
-        if self.running.overdue().len() < options.concurrency as usize || self.stuck.is_some() {
+        if self.running.overdue().len() < self.consumer.slots() || self.stuck.is_some() {
             self.stuck_log_at = None;
         } else if options.stop_when_stuck {
             let error = failure(Code::ConsumerStuck, "every handler blocks its thread beyond the timeout");
             self.stuck = Some(error.clone());
             self.fail(error, now);
         } else if self.stuck_log_at.is_none_or(|at| at <= now) {
-            log.limited(STUCK.of(selector).count(options.concurrency.into()));
+            log.limited(STUCK.of(selector).count(self.consumer.slots() as u64));
             self.stuck_log_at = Some(now + QUEUE_STUCK_LOG_INTERVAL);
         }
     }
@@ -283,7 +283,7 @@ impl Receive {
     /// Whether a message's overdue runs hold half of the slots.
     fn is_hogging(&self, message: &Reservation) -> bool {
         let runs = self.running.overdue().filter(|run| run.id == message.id && run.route == message.route).count();
-        2 * runs >= self.consumer.options.concurrency as usize
+        2 * runs >= self.consumer.slots()
     }
 
     /// Settles a job that is hogging. That uses an attempt, as one more timeout would, but never the last: that is left
@@ -297,7 +297,7 @@ impl Receive {
     }
 
     fn free_slots(&self) -> usize {
-        self.consumer.options.concurrency as usize - self.running.jobs().len()
+        self.consumer.slots() - self.running.jobs().len()
     }
 
     fn start_handlers(&mut self, now: Duration) {

@@ -107,8 +107,8 @@ impl CallOptions {
 }
 
 impl RpcClient {
-    /// Sends bytes or text to one worker of the route, and returns its answer, all frames joined. Dropping the future
-    /// cancels the call.
+    /// Sends bytes or a string to one worker of the route, and returns its answer, all frames joined. Dropping the
+    /// future cancels the call.
     ///
     /// # Errors
     ///
@@ -133,7 +133,7 @@ impl RpcClient {
     /// stream cancels the call.
     ///
     /// Only large frames and uploads slow the worker down. A reader that falls far behind other frames gets
-    /// `request.overload`, and the broker fails a call whose connection is too slow for them (P-19).
+    /// `request.overload`, and the broker fails a call whose connection is too slow for them.
     #[must_use]
     pub fn stream(
         &self,

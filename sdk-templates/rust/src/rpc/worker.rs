@@ -20,10 +20,11 @@ use crate::core::engine::Engine;
 use crate::core::session::Session;
 use crate::core::spans::Traced;
 use crate::durable::headers::decode_headers;
-use crate::generated::bounds::{RPC_BUDGET_MS_MAX, RPC_CANCEL_GRACE_MS, RPC_RESPONSE_BODY_MAX, RPC_WORKER_CREDIT_MAX};
-use crate::generated::defaults::{GAP_BACKOFF, RPC_CONCURRENCY};
+use crate::generated::bounds::{RPC_BUDGET_MS_MAX, RPC_CANCEL_GRACE_MS, RPC_RESPONSE_BODY_MAX};
+use crate::generated::defaults::GAP_BACKOFF;
 use crate::generated::errors::Code;
 use crate::generated::names::{event as name, operation};
+use crate::generated::options::ServeOptions;
 use crate::generated::rpc::{RpcInvoke, RpcSubscribeWorkerRequest, RpcWorkerExt};
 use crate::transfer::attachment::Attachment;
 use crate::transfer::bodies::{Files, check_body};
@@ -34,8 +35,8 @@ use crate::transfer::upload::Upload;
 /// Serves one call, in a task of its own: any function like `|request| async move { Ok(request.body) }`. Wrap it in
 /// [`handler`](crate::handler) if it captures state, or returns another error type such as `anyhow::Error`.
 ///
-/// What it returns, bytes or text, is the last frame of the answer. Its error's message and causes reach the caller as
-/// `rpc.backend_error`; a panic ends the call in the same way.
+/// What it returns, bytes or a string, is the last frame of the answer. Its error's message and causes reach the caller
+/// as `rpc.backend_error`; a panic ends the call in the same way.
 ///
 /// Its future is dropped when the call is cancelled or past its deadline, or the session or the worker ends. A handler
 /// that blocks its thread cannot be dropped, and occupies one slot of the worker's concurrency until it yields.
@@ -61,11 +62,12 @@ pub struct RpcRequest {
 }
 
 impl RpcRequest {
-    /// Sends a frame of the answer, bytes or text, ahead of the result. It waits while the broker is far behind, but
-    /// never for the caller (P-19). A send that fails or is given up has sent nothing; concurrent ones have no order.
+    /// Sends a frame of the answer, bytes or a string, ahead of the result. It waits while the broker has many frames
+    /// to confirm, but never for the caller. A send that fails or is cancelled has sent nothing; concurrent ones have
+    /// no order.
     ///
     /// A body above 64 KiB travels through a pipe: the send returns when the caller has read it, and the call fails if
-    /// the send is given up midway.
+    /// the send is cancelled midway.
     ///
     /// # Errors
     ///
@@ -125,35 +127,6 @@ async fn send_pipe(
     }
 }
 
-/// The options of a worker.
-#[derive(Clone, Debug)]
-pub struct ServeOptions {
-    concurrency: u32,
-    attachments: bool,
-}
-
-impl Default for ServeOptions {
-    fn default() -> Self {
-        Self { concurrency: RPC_CONCURRENCY, attachments: false }
-    }
-}
-
-impl ServeOptions {
-    /// Handlers that run at a time; further calls wait in the broker.
-    #[must_use]
-    pub fn concurrency(mut self, concurrency: u32) -> Self {
-        self.concurrency = concurrency;
-        self
-    }
-
-    /// Also takes calls that have an [attachment](RpcRequest::attachment). By default they go to other workers.
-    #[must_use]
-    pub fn attachments(mut self, attachments: bool) -> Self {
-        self.attachments = attachments;
-        self
-    }
-}
-
 /// Serves the calls of a pattern, in every session of its client, until it is drained or closed. Dropping it closes it.
 #[must_use = "a worker is closed when it is dropped"]
 pub struct RpcWorker {
@@ -162,14 +135,14 @@ pub struct RpcWorker {
 }
 
 impl RpcWorker {
-    /// The text that is served.
+    /// The pattern that is served.
     #[must_use]
     pub fn pattern(&self) -> &str {
         &self.worker.request.pattern
     }
 
-    /// Ends the worker in order: it gets no new calls, and those that it has are finished. When this is given up the
-    /// handlers go on until the worker is closed.
+    /// Stops the worker gracefully: it gets no new calls, and finishes those that it has. If this call is cancelled,
+    /// the handlers continue until the worker is closed.
     pub async fn drain(&self) {
         self.worker.stop();
         self.worker.done.wait().await;
@@ -193,13 +166,13 @@ impl Drop for RpcWorker {
 
 impl RpcClient {
     /// Registers a handler for the routes that match a pattern such as `rpc://acme/images/**`, and returns when the
-    /// broker has confirmed that. Calls are spread evenly over all workers that match, whatever their patterns. When it
-    /// fails or is given up, nothing stays registered.
+    /// broker has confirmed that. Calls are spread evenly over all workers that match, whatever their patterns. If it
+    /// fails or is cancelled, nothing stays registered.
     ///
     /// # Errors
     ///
-    /// `config.invalid` for a bad pattern or option, or a pattern that the client serves already; or what the request
-    /// has failed with.
+    /// `config.invalid` for a bad pattern or option, or a pattern that the client serves already; or the error of the
+    /// request.
     pub async fn serve<B, F>(
         &self,
         pattern: impl AsRef<str>,
@@ -214,9 +187,7 @@ impl RpcClient {
         engine
             .operation(operation::RPC_SERVE, pattern, async {
                 RpcSubscribeWorkerRequest::check(pattern).map_err(invalid)?;
-                if !(1..=RPC_WORKER_CREDIT_MAX).contains(&max_concurrent.into()) {
-                    return Err(invalid(format!("a worker needs a concurrency from 1 to {RPC_WORKER_CREDIT_MAX}")));
-                }
+                options.check()?;
                 let (ext, attachments) = (
                     Some(RpcWorkerExt { cancellation: true, ..Default::default() }),
                     options.attachments.then_some(true),

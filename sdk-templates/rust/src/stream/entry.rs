@@ -11,7 +11,7 @@ use crate::generated::stream::StreamNewRecord;
 pub struct StreamEntry {
     /// Any bytes.
     pub body: Vec<u8>,
-    /// Any bytes, which are returned beside the body.
+    /// Any bytes, which are returned alongside the body.
     pub metadata: Vec<u8>,
     /// What the filter of a read or a consumer looks at.
     pub r#type: String,

@@ -13,8 +13,8 @@ use crate::base::channel::Updates;
 use crate::base::codec::Record;
 use crate::base::error::{Error, invalid};
 use crate::core::method::{decode_instant, unless_zero};
-use crate::core::options::options;
 use crate::generated::names::operation;
+use crate::generated::options::ReadOptions;
 use crate::generated::stream::{
     StreamChoice, StreamCondition, StreamConditionAnyOf, StreamConditionDifferent, StreamConditionStartsWith,
     StreamConditions, StreamEntry,
@@ -83,98 +83,38 @@ impl StreamRecord {
     }
 }
 
-/// Which records to read. The default is all. Every condition on the type must hold.
-#[derive(Clone, Debug, Default)]
-pub struct ReadOptions {
-    pub(super) cursor: String,
-    pub(super) from: u64,
-    pub(super) from_end: bool,
-    pub(super) since: Option<SystemTime>,
-    pub(super) data_id: Option<u64>,
-    pub(super) fail_on_removed: bool,
-    pub(super) skip_removed: bool,
-    types: Vec<String>,
-    except_types: Vec<String>,
-    type_prefix: String,
-    pub(super) page_size: Option<u32>,
+/// Returns the position that `cursor`, or `from` and `data_id`, give.
+pub(super) fn start_cursor(options: &ReadOptions, selector: &str) -> Result<Cursor, Error> {
+    let (has_cursor, data_id) = (!options.cursor.is_empty(), options.data_id.unwrap_or_default());
+    let starts = [has_cursor, options.from > 0, options.from_end, options.since.is_some()];
+    if starts.into_iter().filter(|&set| set).count() > 1 {
+        return Err(invalid("only one of cursor, from, from_end and since can be set"));
+    }
+    if has_cursor && data_id != 0 {
+        return Err(invalid("cursor cannot be combined with data_id, which it contains"));
+    }
+    if has_cursor { Cursor::parse(&options.cursor, selector) } else { Ok(Cursor { data_id, position: options.from }) }
 }
 
-options!(ReadOptions {
-    /// Continues at a stored [`StreamRecord::cursor`] or [`StreamReader::cursor`] of the same selector. The reader
-    /// fails with `stream.log_replaced` if the broker's data has been restored or replaced since, and with
-    /// `stream.records_removed` at records that were removed. The default, the empty string, is no position, and a
-    /// decimal number alone means `from`. It excludes `from`, `from_end`, `since` and `data_id`.
-    cursor: impl Into<String>,
-    /// A position of the same selector; for one log, the offset of the first record. One beyond the end fails with
-    /// `stream.log_replaced`. A number cannot show a restore once the log has grown past it again, so store a cursor.
-    from: u64,
-    /// Starts after the last record that exists when the reader is first read. It excludes `from` and `since`.
-    from_end: bool,
-    /// Starts at the first record that was stored at or after this time, which is truncated to milliseconds. It
-    /// excludes `from` and `from_end`.
-    since: impl Into<Option<SystemTime>>,
-    /// The [`StreamReader::data_id`] that was stored with `from`. The reader fails with `stream.log_replaced` if the
-    /// broker's data has been restored or replaced since. The default, None or 0, accepts the data that it finds first.
-    data_id: impl Into<Option<u64>>,
-    /// Makes a reader without a position fail with `stream.records_removed` too, unless it gets every record that was
-    /// ever appended. By default such a reader begins with the records that exist, and fails only at later removals.
-    fail_on_removed: bool,
-    /// Logs a warning and continues at records that were removed before they were read. By default the reader fails
-    /// with `stream.records_removed`. It excludes `fail_on_removed`.
-    skip_removed: bool,
-    /// The type begins with this.
-    type_prefix: impl Into<String>,
-    /// At most so many items are asked for at a time; the default is `stream_read_items_max`.
-    page_size: impl Into<Option<u32>>,
-});
-
-impl ReadOptions {
-    /// The type is one of these, unless there are none.
-    #[must_use]
-    pub fn types(mut self, types: impl IntoIterator<Item: Into<String>>) -> Self {
-        self.types = types.into_iter().map(Into::into).collect();
-        self
+/// Returns the conditions as the broker takes them, if there are any.
+pub(super) fn filter(options: ReadOptions) -> Result<Option<Vec<u8>>, Error> {
+    let mut clauses = Vec::new();
+    if !options.types.is_empty() {
+        let choices = options.types.into_iter().map(|text| StreamChoice { text, ..Default::default() }).collect();
+        clauses.push(StreamCondition::AnyOf(StreamConditionAnyOf { choices, ..Default::default() }));
     }
-
-    /// The type is none of these.
-    #[must_use]
-    pub fn except_types(mut self, types: impl IntoIterator<Item: Into<String>>) -> Self {
-        self.except_types = types.into_iter().map(Into::into).collect();
-        self
+    for text in options.except_types {
+        clauses.push(StreamCondition::Different(StreamConditionDifferent { text, ..Default::default() }));
     }
-
-    /// Returns the place that `cursor`, or `from` and `data_id`, give.
-    pub(super) fn start(&self, selector: &str) -> Result<Cursor, Error> {
-        let (has_cursor, data_id) = (!self.cursor.is_empty(), self.data_id.unwrap_or_default());
-        if [has_cursor, self.from > 0, self.from_end, self.since.is_some()].into_iter().filter(|&set| set).count() > 1 {
-            return Err(invalid("only one of cursor, from, from_end and since can be set"));
-        }
-        if has_cursor && data_id != 0 {
-            return Err(invalid("cursor cannot be combined with data_id, which it contains"));
-        }
-        if has_cursor { Cursor::parse(&self.cursor, selector) } else { Ok(Cursor { data_id, position: self.from }) }
+    if !options.type_prefix.is_empty() {
+        clauses.push(StreamCondition::StartsWith(StreamConditionStartsWith {
+            text: options.type_prefix,
+            ..Default::default()
+        }));
     }
-
-    /// Returns the conditions as the broker takes them, if there are any.
-    pub(super) fn filter(self) -> Result<Option<Vec<u8>>, Error> {
-        let mut clauses = Vec::new();
-        if !self.types.is_empty() {
-            let choices = self.types.into_iter().map(|text| StreamChoice { text, ..Default::default() }).collect();
-            clauses.push(StreamCondition::AnyOf(StreamConditionAnyOf { choices, ..Default::default() }));
-        }
-        for text in self.except_types {
-            clauses.push(StreamCondition::Different(StreamConditionDifferent { text, ..Default::default() }));
-        }
-        if !self.type_prefix.is_empty() {
-            clauses.push(StreamCondition::StartsWith(StreamConditionStartsWith {
-                text: self.type_prefix,
-                ..Default::default()
-            }));
-        }
-        (!clauses.is_empty())
-            .then(|| StreamConditions { clauses, ..Default::default() }.encode().map_err(invalid))
-            .transpose()
-    }
+    (!clauses.is_empty())
+        .then(|| StreamConditions { clauses, ..Default::default() }.encode().map_err(invalid))
+        .transpose()
 }
 
 /// A stream of the records of a selector in one order, which asks for them page by page as they are read. An error
@@ -195,7 +135,7 @@ pub(super) struct Progress {
 }
 
 impl StreamReader {
-    /// Returns the next record, or waits for it; None behind the last one. A call that is given up takes nothing.
+    /// Returns the next record, or waits for it; None after the last one. A cancelled call loses no record.
     pub async fn next(&mut self) -> Option<Result<StreamRecord, Error>> {
         self.records.next().await
     }
@@ -211,8 +151,8 @@ impl StreamReader {
         Cursor { data_id, position: self.position() }.text(&self.progress.selector)
     }
 
-    /// Where the reader goes on: behind the last record that it has returned, and behind what it has passed over since.
-    /// It stays valid as [`ReadOptions::from`] of the same selector while the broker has the same
+    /// Returns where the reader continues: after the last record that it has returned, and after those that it has
+    /// skipped since. It stays valid as [`ReadOptions::from`] of the same selector while the broker has the same
     /// [`data_id`](Self::data_id).
     #[must_use]
     pub fn position(&self) -> u64 {
@@ -236,7 +176,7 @@ impl Stream for StreamReader {
 }
 
 impl StreamClient {
-    /// Returns a reader that ends behind the last record of the logs that match a selector such as
+    /// Returns a reader that ends after the last record of the logs that match a selector such as
     /// `stream://acme/orders/*`. Nothing is sent before it is read.
     #[must_use]
     pub fn read(&self, selector: impl AsRef<str>, options: ReadOptions) -> StreamReader {
@@ -254,7 +194,7 @@ impl StreamClient {
 
 fn reader(streams: &StreamClient, selector: String, options: ReadOptions, follow: bool) -> StreamReader {
     // The first read reports invalid options.
-    let Cursor { data_id, position } = options.start(&selector).unwrap_or_default();
+    let Cursor { data_id, position } = start_cursor(&options, &selector).unwrap_or_default();
     let progress =
         Arc::new(Progress { selector: selector.as_str().into(), position: position.into(), data_id: data_id.into() });
     let given = options.cursor.clone();

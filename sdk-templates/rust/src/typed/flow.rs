@@ -13,9 +13,10 @@ use crate::base::error::Error;
 use crate::core::options::Failure;
 use crate::generated::methods::{QueueJobState, QueueParent};
 use crate::generated::names::operation::QUEUE_PROCESS;
+use crate::generated::options::StepOptions;
 use crate::queue::flow::failure::StepFailed;
 use crate::queue::flow::scope::{Ended, Scope};
-use crate::queue::flow::step::{Encode, StepOptions};
+use crate::queue::flow::step::Encode;
 use crate::queue::message::QueueMessage;
 
 type Decode<'a, T> = &'a (dyn Fn(&[u8]) -> Result<T, Failure> + Sync);
@@ -112,8 +113,8 @@ pub struct FlowSignal<T> {
 impl Flow {
     /// Runs a function unless the step has a result, and returns the stored value, which is decoded also in the first
     /// run. The function is tried 3 times (`flow_step_attempts`) with exponential backoff, and not again after a
-    /// [`FinalError`](crate::FinalError). It runs at least once: it runs again if the worker dies before its value is
-    /// stored.
+    /// [`FinalError`](crate::FinalError). It runs at least once: it runs again if the worker crashes before its value
+    /// is stored.
     ///
     /// Dropping this call drops the function, and stores nothing. If the flow then continues, later runs take the same
     /// path, but a timer around the call runs again in each of them. Prefer the option

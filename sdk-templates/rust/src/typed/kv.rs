@@ -9,10 +9,10 @@ use super::json::Json;
 use crate::base::channel::Updates;
 use crate::base::error::Error;
 use crate::client::Client;
-use crate::durable::transaction::WriteOptions;
 use crate::generated::names::operation;
-use crate::kv::client::{KvChange, KvClient, KvPair, ScanOptions};
-use crate::kv::entry::{KvEntry, SetOptions};
+use crate::generated::options::{ScanOptions, SetOptions, WriteOptions};
+use crate::kv::client::{KvChange, KvClient, KvPair};
+use crate::kv::entry::KvEntry;
 
 /// A keyspace whose values have the type `T`.
 pub struct Kv<T> {

@@ -9,10 +9,11 @@ use super::call::{Call, Kind};
 use super::journal::Side;
 use super::names::Names;
 use super::scope::{Ended, Scope, State};
-use super::step::{StepOptions, Stored};
+use super::step::Stored;
 use crate::base::clock::Once;
 use crate::core::options::Failure;
 use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
+use crate::generated::options::StepOptions;
 
 /// The step of the jobs that a commit's `after` names. It is done before the first run.
 const AFTER: &str = "after";

@@ -8,31 +8,12 @@ use super::names::Names;
 use super::order::Write;
 use super::scope::{Ended, NewFailure, Scope};
 use crate::base::error::with_causes;
-use crate::core::options::{Failure, options};
+use crate::core::options::Failure;
 use crate::generated::defaults::{FLOW_OTHER_KIND_MESSAGE, FLOW_STEP_ATTEMPTS, FLOW_STEP_BACKOFF};
+use crate::generated::options::StepOptions;
 use crate::generated::queue::{QueueStep, QueueStepState};
 use crate::queue::traces::Traces;
 use crate::transfer::values::{LargeValue, check_value};
-
-/// The options of [`Flow::step_with`](crate::Flow::step_with).
-#[derive(Clone, Debug, Default)]
-pub struct StepOptions {
-    attempts: u32,
-    timeout: Duration,
-    added: bool,
-}
-
-options!(StepOptions {
-    /// How often the function is tried. If all these tries fail and the handler fails with that, the job becomes a dead
-    /// letter. The default, zero, selects 3 tries (`flow_step_attempts`) or the job's `max_attempts` if that is lower,
-    /// after which the job has only failed one attempt.
-    attempts: u32,
-    /// How long one try may take before its future is dropped. The default, zero, sets no limit.
-    timeout: Duration,
-    /// Marks a step that a deploy has added for all jobs, also for those that have already passed this point. It is
-    /// never compared with the job's earlier runs. The default is false. See also [`patched`](crate::Flow::patched).
-    added: bool,
-});
 
 /// The value of a step, or of a wait.
 pub(crate) struct Stored {
@@ -56,6 +37,7 @@ impl Scope {
         encode: Encode<'_, T>,
         options: StepOptions,
     ) -> Result<Result<Stored, StepFailed>, Ended> {
+        options.check().map_err(|error| self.reject(Some(name), format_args!("has a bad option: {}", error.text())))?;
         let kind = if options.added { Kind::Added } else { Kind::Plain };
         self.run_step(Call::begin(self, number, name, Names::begin_step, kind)?, run, encode, options).await
     }
