@@ -1729,9 +1729,9 @@
   killed_by: [OBS-071]
   edits:
   - file: generated/go/fitz/lease_observer.go
-    find: options, bad := o.complete()
+    find: options, bad := o.check()
     put: |-
-      options, bad := o.complete()
+      options, bad := o.check()
       	if fault("observer.options-unchecked") {
       		bad = nil
       	}
@@ -5342,9 +5342,9 @@
   edits:
   - file: generated/go/fitz/kv_entry.go
     find: |-
-      request.IfVersion, request.HasIfVersion = optional(o.IfVersion)
+      request.IfVersion, request.HasIfVersion = optional(options.IfVersion)
     put: |-
-      request.IfVersion, request.HasIfVersion = optional(o.IfVersion)
+      request.IfVersion, request.HasIfVersion = optional(options.IfVersion)
       if fault("sdk.kv-condition-dropped") { request.HasIfVersion = false }
 
 - id: sdk.kv-parked-ignored
@@ -5635,9 +5635,9 @@
   edits:
   - file: generated/go/fitz/queue_stream_consume.go
     find: |-
-      Types: o.Types,
+      err = s.CreateConsumer(ctx, queue, selector, create)
     put: |-
-      Types: map[bool][]string{false: o.Types}[fault("sdk.consume-without-filter")],
+      if fault("sdk.consume-without-filter") { create.Types = nil }; err = s.CreateConsumer(ctx, queue, selector, create)
 
 - id: sdk.request-without-headers
   side: sdk

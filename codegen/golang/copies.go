@@ -44,7 +44,9 @@ var sourceImport = regexp.MustCompile(`"` + regexp.QuoteMeta(modulePath+"/"+temp
 
 // BesideSource are the generated files that hand-written files of the same package use. They are also written beside those, and committed
 // there, so that the source compiles where it is edited.
-var BesideSource = []string{"go/fitz/defaults.go", "go/fitz/methods.go", "go/fitz/names.go", "go/sdk/address_defaults.go"}
+var BesideSource = []string{
+	"go/fitz/defaults.go", "go/fitz/methods.go", "go/fitz/names.go", "go/fitz/options.go", "go/sdk/address_defaults.go",
+}
 
 // Copies copies the plain Go source, which is ordinary packages there, to the packages that programs import. Tests and test data stay where
 // they are; imports of other plain source follow the copies.

@@ -24,7 +24,7 @@ var printers = []struct {
 	print func(*descriptor.Protocol) ([]output.File, error)
 }{
 	{"admin", adminFiles}, {"bounds", boundsFiles}, {"clients", clientFiles}, {"dispatch", dispatchFiles}, {"entries", entryFiles},
-	{"go sdk", sdkFiles}, {"go sdk layout", sdkLayout}, {"methods", methodFiles},
+	{"go sdk", sdkFiles}, {"go sdk layout", sdkLayout}, {"methods", methodFiles}, {"options", optionFiles},
 	{"go telemetry conventions", conventionFiles},
 	{"metrics", metricsFiles}, {"operations", operationFiles}, {"route", routeFiles}, {"settings", settingsFiles},
 	{"wire fields", wireFields}, {"wire fuzz targets", wireFuzz}, {"wire layouts", wireLayouts}, {"wire messages", wireMessages},

@@ -3,12 +3,10 @@
 package fitz
 
 import (
-	"cmp"
 	"context"
 	"iter"
 	"time"
 
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -154,11 +152,10 @@ func (tx *KVTransaction) newPut(
 		return nil, t.err
 	}
 	if ttl != 0 {
-		ms, err := encodeTTL(ttl)
-		if err != nil {
+		if err := checkMinimum("ttl", ttl, 0); err != nil {
 			return nil, t.fail(invalid(err))
 		}
-		put.TTL, put.HasTTL = ms, true
+		put.TTL, put.HasTTL = ceilMs(ttl), true
 	}
 	if !mayNeedFiles(value, attachment) {
 		return put, nil
@@ -217,14 +214,6 @@ type KVPair struct {
 	Attachment *Attachment // nil unless the key has one
 }
 
-// ScanOptions says which keys a scan yields: those with the prefix and start <= key < end. Nil and zero fields mean
-// all keys in ascending order.
-type ScanOptions struct {
-	Prefix, Start, End string
-	Reverse            bool // the same keys in descending order
-	PageSize           int  // at most so many pairs are asked for at a time; 0: what fits a reply
-}
-
 // limits returns the keys as low <= key < high. An empty high is no limit.
 func (o *ScanOptions) limits() (low, high string) {
 	behind := []byte(o.Prefix)
@@ -248,10 +237,10 @@ func (tx *KVTransaction) Scan(ctx context.Context, o *ScanOptions) iter.Seq2[KVP
 }
 
 // scan is K-33.
-func (tx *KVTransaction) scan(ctx context.Context, o *ScanOptions, yield func(KVPair) bool) error {
-	o = cmp.Or(o, &ScanOptions{})
-	if o.PageSize < 0 || o.PageSize > bounds.KVScanPageMax {
-		return local(sdk.CodeConfigInvalid, "page size: out of range", nil)
+func (tx *KVTransaction) scan(ctx context.Context, options *ScanOptions, yield func(KVPair) bool) error {
+	o, err := options.complete()
+	if err != nil {
+		return invalid(err)
 	}
 	if tx.t.session.hello.Capabilities&wire.CapKVScanExclusive == 0 {
 		return local(sdk.CodeConnUnsupported, "the broker cannot resume a scan after a key", nil)

@@ -14,14 +14,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// HoldOptions are the options of Hold. Nil and the zero value mean the defaults.
-type HoldOptions struct {
-	// Wait is how long to wait for the key to be absent, after which Hold fails with kv.key_exists. Zero tries once. Nil
-	// waits until the context is cancelled. If the client is disconnected when a wait above zero is over, Hold
-	// fails with request.timeout.
-	Wait *time.Duration
-}
-
 // Hold waits until a key is absent, inserts it, and keeps it alive until it is released. The broker deletes the key when
 // it has heard nothing of its holder for the ttl, which is from 1 s to 1 hour (kv_hold_ms_max). Unlike a lease, a held
 // key outlasts reconnects, restarts and failovers that are shorter than its remaining time.
@@ -38,10 +30,11 @@ func (k *KVClient) Hold(
 		err = in(op.Name, route, err)
 		done(err)
 	}()
-	a := holdAttempt{claim: newClaim(k, route, key), value: value, ttl: ttl, left: never / 2}
-	if o != nil && o.Wait != nil {
-		a.left = min(*o.Wait, a.left)
+	options, err := o.complete()
+	if err != nil {
+		return nil, invalid(err)
 	}
+	a := holdAttempt{claim: newClaim(k, route, key), value: value, ttl: ttl, left: min(valueOr(options.Wait, never), never/2)}
 	if err := a.check(); err != nil {
 		return nil, err
 	}
@@ -82,9 +75,6 @@ type holdAttempt struct {
 func (a *holdAttempt) check() error {
 	if most := bounds.KVHoldMsMax * time.Millisecond; a.ttl < time.Second || a.ttl > most {
 		return invalid(fmt.Errorf("ttl must be from 1s to %v (kv_hold_ms_max), not %v", most, a.ttl))
-	}
-	if a.left < 0 {
-		return invalid(fmt.Errorf("wait must not be negative, not %v", a.left))
 	}
 	// The codec of PUT names the limit of a value, which that of HOLD knows only as the limit of a record.
 	_, sized := encode(&sdk.KVHoldOperation, a.route, &wire.KVPutRequest{Route: a.route, Key: a.key, Value: a.value})

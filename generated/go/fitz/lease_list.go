@@ -3,10 +3,10 @@
 package fitz
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/hex"
-	"fmt"
 	"iter"
 	"time"
 
@@ -61,12 +61,6 @@ type Page[T any] struct {
 	Cursor Cursor // of the next page; ListOptions.Cursor resumes there. Zero: this was the last one
 
 	revision uint64 // of the snapshot
-}
-
-// ListOptions says how to list. Nil and zero fields mean the defaults.
-type ListOptions struct {
-	PageSize int    // at most so many items on a page; 0: the default of the broker
-	Cursor   Cursor // where to go on; zero: at the beginning
 }
 
 // Pager is a listing that has not begun: every loop over Pages or All is a listing of its own, out of one snapshot. A
@@ -130,15 +124,16 @@ func (c Cursor) follows(next Cursor) error {
 // List lists the leases that match a selector. Nothing is sent before the first loop; a selector or an option that
 // cannot be is yielded there as config.invalid.
 func (l *LeaseClient) List(selector string, o *ListOptions) *Pager[LeaseEntry] {
-	if o == nil {
-		o = &ListOptions{}
-	}
-	return l.engine.list(anySession{l.engine}, selector, *o)
+	return l.engine.list(anySession{l.engine}, selector, *cmp.Or(o, &ListOptions{}))
 }
 
 // list lists in one session, or in whatever sessions a client has.
-func (c *engine) list(via sdk.Caller, selector string, o ListOptions) *Pager[LeaseEntry] {
+func (c *engine) list(via sdk.Caller, selector string, options ListOptions) *Pager[LeaseEntry] {
+	o, err := options.complete()
 	return &Pager[LeaseEntry]{start: o.Cursor, fetch: func(ctx context.Context, after Cursor) (Page[LeaseEntry], error) {
+		if err != nil {
+			return Page[LeaseEntry]{}, in(sdk.OpLeaseList, selector, invalid(err))
+		}
 		return c.leasePage(ctx, via, selector, after, o.PageSize)
 	}}
 }
@@ -147,10 +142,6 @@ func (c *engine) list(via sdk.Caller, selector string, o ListOptions) *Pager[Lea
 func (c *engine) leasePage(
 	ctx context.Context, via sdk.Caller, selector string, after Cursor, size int,
 ) (page Page[LeaseEntry], err error) {
-	if size < 0 || size > bounds.LeaseListPageMax {
-		err = fmt.Errorf("page size must be from 0 to %d, not %d", bounds.LeaseListPageMax, size)
-		return page, in(sdk.OpLeaseList, selector, invalid(err))
-	}
 	ctx, done := c.begin(ctx, &sdk.LeaseListOperation, selector)
 	defer func() { done(err) }()
 	reply, err := sdk.LeaseList(ctx, via, &wire.LeaseListRequest{

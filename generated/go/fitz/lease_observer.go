@@ -6,12 +6,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
@@ -25,52 +25,13 @@ type StaleReason string
 // ChangeKind is what an InventoryChange is about.
 type ChangeKind string
 
-// ObserveOptions says how to observe. Nil and zero fields mean the defaults.
-type ObserveOptions struct {
-	// ExpectedTTL is the shortest ttl that the observed leases use, 1 s to lease_ttl_secs_max. A full listing is made
-	// again and again, at intervals of clamp(ExpectedTTL / 2, ReconcileMin, ReconcileMax), and of ReconcileMax when it
-	// is not given.
-	ExpectedTTL  time.Duration
-	ReconcileMin time.Duration // 1 s to 1 h; default DefaultReconcileMin
-	ReconcileMax time.Duration // ReconcileMin to 24 h; default DefaultReconcileMax
-	// relative spread of the intervals, above 0, at most 0.5; default DefaultReconcileJitter
-	ReconcileJitter float64
-	PageSize        int // items on a page of a listing, 1 to lease_list_page_max; default DefaultObserverPage
-	// changes that are kept for each loop over Changes, 1 to 65,536; default obs_change_buffer
-	ChangeBuffer    int
-	IncludeRenewals bool // changes include renewals, as far as listings show them
-	// leases that may match, 1 to 10,000,000; more end the observer; default obs_view_items_max
-	MaxItems int
-}
-
-// complete fills in the defaults and checks the ranges.
-func (o *ObserveOptions) complete() (ObserveOptions, error) {
-	var out ObserveOptions
-	if o != nil {
-		out = *o
+// check is complete with the rule that relates two options.
+func (o *ObserveOptions) check() (ObserveOptions, error) {
+	all, err := o.complete()
+	if err == nil && all.ReconcileMax < all.ReconcileMin {
+		err = fmt.Errorf("ReconcileMax must be at least ReconcileMin (%v), not %v", all.ReconcileMin, all.ReconcileMax)
 	}
-	in := func(name string, ok bool) error {
-		if ok {
-			return nil
-		}
-		return errors.New(name + ": out of range")
-	}
-	out.ReconcileMin = cmp.Or(out.ReconcileMin, sdk.DefaultReconcileMin)
-	out.ReconcileMax = cmp.Or(out.ReconcileMax, sdk.DefaultReconcileMax)
-	out.ReconcileJitter = cmp.Or(out.ReconcileJitter, sdk.DefaultReconcileJitter)
-	out.PageSize = cmp.Or(out.PageSize, sdk.DefaultObserverPage)
-	out.ChangeBuffer = cmp.Or(out.ChangeBuffer, bounds.ObsChangeBuffer)
-	out.MaxItems = cmp.Or(out.MaxItems, bounds.ObsViewItemsMax)
-	return out, errors.Join(
-		in("expected_ttl", out.ExpectedTTL == 0 || out.ExpectedTTL >= time.Second &&
-			out.ExpectedTTL <= bounds.LeaseTTLSecsMax*time.Second),
-		in("reconcile_min", out.ReconcileMin >= time.Second && out.ReconcileMin <= time.Hour),
-		in("reconcile_max", out.ReconcileMax >= out.ReconcileMin && out.ReconcileMax <= 24*time.Hour),
-		in("reconcile_jitter", out.ReconcileJitter > 0 && out.ReconcileJitter <= 0.5),
-		in("page_size", out.PageSize >= 1 && out.PageSize <= bounds.LeaseListPageMax),
-		in("change_buffer", out.ChangeBuffer >= 1 && out.ChangeBuffer <= 1<<16),
-		in("max_items", out.MaxItems >= 1 && out.MaxItems <= 10_000_000),
-	)
+	return all, err
 }
 
 // interval is the time between two listings without its jitter (OB-40).
@@ -143,7 +104,7 @@ var errTooLarge = local(sdk.CodeObsViewTooLarge, "more leases match than MaxItem
 // here, a selector that the broker refuses is reported by Ready.
 func (l *LeaseClient) Observe(selector string, o *ObserveOptions) (*InventoryObserver, error) {
 	parsed, err := route.Lease.ParseSelector(selector)
-	options, bad := o.complete()
+	options, bad := o.check()
 	if err = errors.Join(err, bad); err != nil {
 		return nil, in(sdk.OpLeaseObserve, selector, invalid(err))
 	}

@@ -6,12 +6,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
@@ -32,51 +30,6 @@ import (
 // Until the job has an outcome, a send with ctx, the job's queue and its unique key fails with job.own_key, because it
 // would store nothing. Send the successor in the message's Commit.
 type QueueHandler func(ctx context.Context, message *QueueMessage) error
-
-// ConsumeOptions are the options of a consumer. Nil and zero fields mean the defaults.
-type ConsumeOptions struct {
-	Concurrency int           // handlers that run at a time, up to queue_batch_max; further messages wait in the broker
-	Reservation time.Duration // for which a message is reserved, again and again while its handler runs
-
-	// Prefetch is how many messages are reserved ahead of a free slot, up to 1024 (queue_batch_max). It speeds up short
-	// jobs. While a handler has run for a second, those messages are released for other consumers. The default is 0.
-	Prefetch int
-	// Timeout is how long a handler may run. It is then cancelled, and its attempt fails unless it completes the
-	// message (see QueueHandler). A handler that still runs 5 seconds later is overdue. The default is no limit.
-	Timeout time.Duration
-	// Attachments also consumes messages that have an attachment. Without it they wait for another consumer.
-	Attachments bool
-	// CompleteOnReturn completes the message whenever the handler returns nil, even after its cancellation. The handler
-	// must then return an error when it stops early, or its job is lost.
-	CompleteOnReturn bool
-	// StopWhenStuck stops the consumer with consumer.stuck when overdue handlers hold all its slots, so that the program
-	// can exit and be restarted. It needs Timeout. By default the consumer logs this every minute, and waits.
-	StopWhenStuck bool
-	// NoTraces sends only the message of a handler's error. By default the broker also stores the errors that it wraps,
-	// and the stack of a panic or what the error prints with %+v. QueueClient.Failures returns them to any consumer.
-	NoTraces bool
-}
-
-// complete returns the options with the defaults filled in.
-func (o *ConsumeOptions) complete() ConsumeOptions {
-	all := *cmp.Or(o, &ConsumeOptions{})
-	all.Concurrency = cmp.Or(all.Concurrency, sdk.DefaultQueueConcurrency)
-	all.Reservation = cmp.Or(all.Reservation, sdk.DefaultQueueReservation)
-	return all
-}
-
-// check reports an option that is out of range. The request checks the reservation.
-func (o ConsumeOptions) check() error {
-	switch {
-	case o.Concurrency < 1 || o.Concurrency > bounds.QueueBatchMax:
-		return fmt.Errorf("concurrency must be from 1 to %d, not %d", bounds.QueueBatchMax, o.Concurrency)
-	case o.Prefetch < 0 || o.Prefetch > bounds.QueueBatchMax:
-		return fmt.Errorf("prefetch must be from 0 to %d, not %d", bounds.QueueBatchMax, o.Prefetch)
-	case o.Timeout < 0:
-		return fmt.Errorf("timeout must not be negative, not %v", o.Timeout)
-	}
-	return nil
-}
 
 // QueueConsumer hands the messages of a selector to a handler, in every session of its client, until it is drained or
 // closed. All methods may be called from any goroutine.
@@ -134,15 +87,15 @@ func (q *QueueClient) Consume(
 func (q *QueueClient) newConsumer(
 	ctx context.Context, selector string, handler QueueHandler, o *ConsumeOptions,
 ) (*QueueConsumer, error) {
+	options, err := o.complete()
 	k := &QueueConsumer{
-		engine: q.engine, set: q.consumers, selector: selector, handler: handler, options: o.complete(),
+		engine: q.engine, set: q.consumers, selector: selector, handler: handler, options: options,
 		observer: sdk.JobObserverOf(ctx), wake: make(chan struct{}, 1), done: make(chan struct{}),
 		intake:   intake{taking: true},
 		handlers: handlers{running: map[*job]struct{}{}},
-		renewal:  renewal{reviewAt: never, reservation: o.complete().Reservation},
+		renewal:  renewal{reviewAt: never, reservation: options.Reservation},
 		outcomes: outcomes{unanswered: map[*outcome]struct{}{}},
 	}
-	err := k.options.check()
 	if handler == nil {
 		err = errors.New("a consumer needs a handler")
 	}

@@ -3,7 +3,6 @@
 package fitz
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -133,17 +132,6 @@ func (m *QueueMessage) Complete(ctx context.Context) error {
 	return err
 }
 
-// RetryOptions are the options of Retry. Nil and the zero value mean the defaults.
-type RetryOptions struct {
-	// Delay is how long the broker holds the message back, rounded up to milliseconds. Zero selects the broker's
-	// backoff, which grows with the message's attempts.
-	Delay time.Duration
-
-	// Undecodable reports that this worker cannot decode the body, which a newer one may. A message without a limit of
-	// attempts becomes a dead letter after an hour of such retries (queue_undecodable_ms).
-	Undecodable bool
-}
-
 // Retry uses up this attempt, and returns once that is durable. The message is redelivered after a delay, with the
 // reason as its LastError, or becomes a dead letter if this was its last attempt. A reason is cut to 1024 bytes
 // (queue_reason_bytes_max).
@@ -151,7 +139,11 @@ type RetryOptions struct {
 // Retry, Reject and Snooze fail with handle.stale if the reservation has ended or the delivery already has an outcome.
 // In a handler they replace the handler's result, and the consumer delivers the outcome even if ctx ends.
 func (m *QueueMessage) Retry(ctx context.Context, reason string, o *RetryOptions) error {
-	return m.delivery.settle(ctx, wire.QueueOutcomeRetry, reason, *cmp.Or(o, &RetryOptions{}))
+	options, err := o.complete()
+	if err != nil {
+		return in(sdk.QueueSettleOperation.Name, m.Route, invalid(err))
+	}
+	return m.delivery.settle(ctx, wire.QueueOutcomeRetry, reason, options)
 }
 
 // Reject makes the message a dead letter with a reason, and returns once that is durable. See Retry for its errors.

@@ -5,9 +5,7 @@ package fitz
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -38,32 +36,6 @@ const (
 	// OutboxInDoubtDrop abandons them and counts them as unknown, so they may be lost.
 	OutboxInDoubtDrop OutboxInDoubt = "drop"
 )
-
-// OutboxOptions are the options of an outbox. Nil and zero fields mean the defaults.
-type OutboxOptions struct {
-	// Full is what Put does when the outbox is full. The default is to block.
-	Full OutboxFull
-	// Level is the level until which the outbox holds a message. The default is stored. A broker with memory storage
-	// needs accepted.
-	Level Level
-	// MaxMessages is how many messages the outbox holds. The default is 1024.
-	MaxMessages int
-	// MaxBytes limits their bodies, headers, groups and unique keys. An empty outbox takes one message of any size. The
-	// default is 8 MiB.
-	MaxBytes int64
-	// InDoubt is what happens to the messages in flight after a long outage. The default is to resend them.
-	InDoubt OutboxInDoubt
-}
-
-// complete returns the options with the defaults filled in.
-func (o *OutboxOptions) complete() OutboxOptions {
-	o = cmp.Or(o, &OutboxOptions{})
-	return OutboxOptions{
-		Full: cmp.Or(o.Full, OutboxFullBlock), Level: cmp.Or(o.Level, LevelStored),
-		InDoubt:     cmp.Or(o.InDoubt, OutboxInDoubtResend),
-		MaxMessages: cmp.Or(o.MaxMessages, sdk.DefaultOutboxMessages), MaxBytes: cmp.Or(o.MaxBytes, sdk.DefaultOutboxBytes),
-	}
-}
 
 // OutboxCounts says what became of the messages that were put into an outbox.
 type OutboxCounts struct {
@@ -117,20 +89,11 @@ var (
 // Outbox returns an outbox for a queue. Nothing is sent, and an empty outbox holds no resources. An invalid route or
 // option fails every Put with config.invalid.
 func (q *QueueClient) Outbox(route string, o *OutboxOptions) *Outbox {
-	b := &Outbox{engine: q.engine, set: q.outboxes, route: route, options: o.complete()}
-	e := encoder{op: outboxOperation, route: route}
-	e.check(outboxOperation.Check(route))
-	b.level = encodeWord(&e, "level", b.options.Level, numbersOfLevel)
-	if !slices.Contains([]OutboxFull{OutboxFullBlock, OutboxFullFail, OutboxFullDrop}, b.options.Full) {
-		e.check(fmt.Errorf("full must be block, fail or drop, not %q", b.options.Full))
+	options, err := o.complete()
+	b := &Outbox{engine: q.engine, set: q.outboxes, route: route, options: options, level: numbersOfLevel[options.Level]}
+	if err = cmp.Or(outboxOperation.Check(route), err); err != nil {
+		b.err = in(outboxOperation.Name, route, invalid(err))
 	}
-	if b.options.InDoubt != OutboxInDoubtResend && b.options.InDoubt != OutboxInDoubtDrop {
-		e.check(fmt.Errorf("in_doubt must be resend or drop, not %q", b.options.InDoubt))
-	}
-	if b.options.MaxMessages < 0 || b.options.MaxBytes < 0 {
-		e.check(errors.New("a limit of the outbox is negative"))
-	}
-	b.err = e.err
 	return b
 }
 

@@ -13,12 +13,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// PauseOptions are the options of QueueMessage.Pause. Nil and the zero value mean the defaults.
-type PauseOptions struct {
-	// WholeQueue pauses the job's queue instead of only its group.
-	WholeQueue bool
-}
-
 // Pause releases the job without using an attempt, and pauses its group for all workers, as after an HTTP 429. A job
 // without a group pauses its queue. The job keeps its position, running handlers continue, and a longer pause is never
 // shortened. The duration is rounded up to milliseconds, and is at most a day (queue_worker_pause_ms_max).

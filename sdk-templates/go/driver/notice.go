@@ -27,7 +27,7 @@ func subscribe(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 		"notice.subscribe": x.Notice().Subscribe, "kv.watch": x.KV().Watch,
 		"queue.subscribe": x.Queue().Subscribe, "schedule.subscribe": x.Schedule().Subscribe,
 	}[c.Cmd]
-	sub, err := open(ctx, c.Args.Selector, &fitz.SubscribeOptions{Buffer: c.Args.Buffer, NoEcho: c.Args.NoEcho})
+	sub, err := open(ctx, c.Args.Selector, c.options.(*fitz.SubscribeOptions))
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func subscribe(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 
 // subscribeGenerated opens the subscription of a generated client.
 func subscribeGenerated(ctx context.Context, c *call, x *fitz.Client) (result, error) {
-	items, err := methods.Subscriptions[c.Cmd](ctx, x, c.Args.Selector, &fitz.SubscribeOptions{Buffer: c.Args.Buffer})
+	items, err := methods.Subscriptions[c.Cmd](ctx, x, c.Args.Selector, c.options.(*fitz.SubscribeOptions))
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -28,41 +27,22 @@ type Commit struct {
 	fenceErr error
 }
 
-// CommitPutOptions are the options of Commit.Put. Nil and the zero value mean the defaults.
-type CommitPutOptions struct {
-	// TTL is how long the key lives, rounded up to milliseconds. Zero means forever.
-	TTL time.Duration
-	// IfVersion is the version that the key must have, or 0 if it must be absent. Nil means no condition.
-	IfVersion *uint64
-}
-
 // Put sets the value of a key. Its result is the key's new version.
 func (c *Commit) Put(route, key string, value []byte, o *CommitPutOptions) *Commit {
-	o = cmp.Or(o, &CommitPutOptions{})
-	ttl, err := encodeTTL(o.TTL)
+	options, err := o.complete()
+	ttl := ceilMs(options.TTL)
 	put := wire.CommitPartPut{Route: route, Key: []byte(key), Value: slices.Clone(value), TTL: ttl, HasTTL: ttl > 0}
-	put.IfVersion, put.HasIfVersion = optional(o.IfVersion)
+	put.IfVersion, put.HasIfVersion = optional(options.IfVersion)
 	return c.add(wire.CommitPart{Kind: wire.CommitPartKindPut, Put: put}, cmp.Or(checkKey(route, put.Key), err))
-}
-
-// CommitInsertOptions are the options of Commit.Insert. Nil and the zero value mean the defaults.
-type CommitInsertOptions struct {
-	// TTL is how long the key lives, rounded up to milliseconds. Zero means forever.
-	TTL time.Duration
 }
 
 // Insert sets the value of a key that must be absent. Its result is the key's version.
 func (c *Commit) Insert(route, key string, value []byte, o *CommitInsertOptions) *Commit {
-	ttl, err := encodeTTL(cmp.Or(o, &CommitInsertOptions{}).TTL)
+	options, err := o.complete()
+	ttl := ceilMs(options.TTL)
 	put := wire.CommitPartInsert{Route: route, Key: []byte(key), Value: slices.Clone(value), TTL: ttl, HasTTL: ttl > 0}
 	err = cmp.Or(checkKey(route, put.Key), err)
 	return c.add(wire.CommitPart{Kind: wire.CommitPartKindInsert, Insert: put}, err)
-}
-
-// CommitDeleteOptions are the options of Commit.Delete. Nil and the zero value mean the defaults.
-type CommitDeleteOptions struct {
-	// IfVersion is the version that the key must have, or 0 if it must be absent. Nil means no condition.
-	IfVersion *uint64
 }
 
 // Delete removes a key, if it is present. Its result is 0.
@@ -78,26 +58,14 @@ func (c *Commit) Check(route, key string, version uint64) *Commit {
 	return c.add(wire.CommitPart{Kind: wire.CommitPartKindCheck, Check: check}, checkKey(route, check.Key))
 }
 
-// CommitIncrementOptions are the options of Commit.Increment. Nil and the zero value mean the defaults.
-type CommitIncrementOptions struct {
-	// TTL is how long the key lives if this part creates it, rounded up to milliseconds. Zero means forever. An existing
-	// key keeps its expiry.
-	TTL time.Duration
-}
-
 // Increment adds an amount, which may be negative, to a key whose value is a signed 64-bit integer in decimal text. An
 // absent key counts as 0. Its result is the new value in two's complement, so read it as int64(result).
 func (c *Commit) Increment(route, key string, amount int64, o *CommitIncrementOptions) *Commit {
-	ttl, err := encodeTTL(cmp.Or(o, &CommitIncrementOptions{}).TTL)
+	options, err := o.complete()
+	ttl := ceilMs(options.TTL)
 	add := wire.CommitPartIncrement{Route: route, Key: []byte(key), Amount: amount, TTL: ttl, HasTTL: ttl > 0}
 	err = cmp.Or(checkKey(route, add.Key), err)
 	return c.add(wire.CommitPart{Kind: wire.CommitPartKindIncrement, Increment: add}, err)
-}
-
-// CommitAppendOptions are the options of Commit.Append. Nil and the zero value mean the defaults.
-type CommitAppendOptions struct {
-	// ExpectedOffset is the offset that the record must get, counting earlier parts. Nil means no condition.
-	ExpectedOffset *uint64
 }
 
 // Append appends a record to a stream. Its result is the record's offset.

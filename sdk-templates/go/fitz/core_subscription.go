@@ -10,36 +10,17 @@ import (
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
-// SubscribeOptions says how to subscribe. Nil and zero fields mean the defaults.
-type SubscribeOptions struct {
-	// Buffer is how many items are kept for the reader, at most 65,536; a larger value is clamped. One more item ends a
-	// subscription to leases, and drops the oldest of any other.
-	Buffer int
-	// NoEcho leaves out the notices that this client publishes, also after a reconnect. Only a subscription to notices
-	// accepts it.
-	NoEcho bool
-}
-
-// complete fills in the defaults.
-func (o *SubscribeOptions) complete() SubscribeOptions {
-	out := *cmp.Or(o, &SubscribeOptions{})
-	out.Buffer = min(cmp.Or(out.Buffer, sdk.DefaultSubscriptionBuffer), 1<<16)
-	return out
-}
-
 // check returns the size of the buffer, or what is wrong with the options or the selector.
 func (o *SubscribeOptions) check(op *sdk.Operation, selector string) (int, error) {
-	buffer, err := o.complete().Buffer, op.Check(selector)
-	if buffer < 0 {
-		err = errors.New("buffer: out of range")
-	}
-	if o.complete().NoEcho && op.Name != sdk.OpNoticeSubscribe {
+	options, err := o.complete()
+	err = cmp.Or(err, op.Check(selector))
+	if options.NoEcho && op.Name != sdk.OpNoticeSubscribe {
 		err = errors.New("NoEcho: only a subscription to notices has this option")
 	}
 	if err != nil {
 		return 0, in(op.Name, selector, invalid(err))
 	}
-	return buffer, nil
+	return options.Buffer, nil
 }
 
 // NoticeGap describes notices that a subscription has missed (N-14).

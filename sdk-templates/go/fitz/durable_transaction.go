@@ -8,17 +8,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
-// WriteOptions says how a commit is stored. Nil and the zero value mean sync: the success follows the flush, and no
-// crash takes the commit back.
-type WriteOptions struct {
-	// Buffered asks for the success before the flush. A crash may then take back the commits of the last
-	// storage_flush_ms, each as a whole.
-	Buffered bool
-	// Attachment is stored with the value of a Put or Insert, or with the only record of an Append. Any other operation
-	// fails with config.invalid. A later write of the key replaces both value and attachment.
-	Attachment *Attachment
-}
-
 func (o *WriteOptions) attachment() *Attachment {
 	if o == nil {
 		return nil

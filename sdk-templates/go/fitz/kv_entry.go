@@ -3,7 +3,6 @@ package fitz
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -72,38 +71,18 @@ func (k *KVClient) Put(ctx context.Context, route, key string, value []byte, o *
 	return err
 }
 
-// SetOptions are the options of Set. Nil and the zero value mean the defaults.
-type SetOptions struct {
-	// TTL is how long the key lives, rounded up to milliseconds, at most 10 years (kv_ttl_ms_max). Zero means forever.
-	TTL time.Duration
-	// IfVersion is the version that the key must have, or 0 if it must be absent. Otherwise Set fails with
-	// kv.version_conflict. Nil means no condition.
-	IfVersion *uint64
-	// Buffered asks for the success before the fsync, as in WriteOptions.
-	Buffered bool
-	// Attachment is stored with the value.
-	Attachment *Attachment
-}
-
 // Set is Put with a TTL or a condition. It returns the key's new version.
 func (k *KVClient) Set(ctx context.Context, route, key string, value []byte, o *SetOptions) (uint64, error) {
-	o = cmp.Or(o, &SetOptions{})
-	ttl, err := encodeTTL(o.TTL)
+	options, err := o.complete()
 	if err != nil {
 		return 0, in(sdk.OpKVPut, route, invalid(err))
 	}
 	request := &wire.KVWriteRequest{
-		Route: route, Key: []byte(key), Value: value, Verb: wire.KVVerbPut, Sync: !o.Buffered, TTL: ttl, HasTTL: ttl > 0,
+		Route: route, Key: []byte(key), Value: value, Verb: wire.KVVerbPut, Sync: !options.Buffered,
+		TTL: ceilMs(options.TTL), HasTTL: options.TTL > 0,
 	}
-	request.IfVersion, request.HasIfVersion = optional(o.IfVersion)
-	return k.write(ctx, kvPutOperation, o.Attachment, request)
-}
-
-func encodeTTL(ttl time.Duration) (ms uint64, err error) {
-	if ttl < 0 {
-		return 0, fmt.Errorf("ttl must not be negative, not %v", ttl)
-	}
-	return ceilMs(ttl), nil
+	request.IfVersion, request.HasIfVersion = optional(options.IfVersion)
+	return k.write(ctx, kvPutOperation, options.Attachment, request)
 }
 
 // Insert sets the value of a key that is absent. Otherwise it fails with kv.key_exists.

@@ -42,10 +42,14 @@ var topFiles = []string{"doc.go", "shutdown.go", "signals.go"}
 
 // generatedFiles has the layers of the generated files. The methods of all domains share one file, which therefore
 // belongs to the highest domain. The typed names are for programs.
-var generatedFiles = map[string]string{"defaults.go": "base", "names.go": "client", "methods.go": "queue"}
+var generatedFiles = map[string]string{"defaults.go": "base", "names.go": "client", "methods.go": "queue", optionsFile: "base"}
+
+// optionsFile has the options of every layer. So every layer may use it, and it may use every layer's types.
+const optionsFile = "options.go"
 
 // A file uses only declarations of its own layer and of lower rows, including methods and fields. Base and core use
 // nothing that is generated for a domain either, apart from limits, defaults, and the names of codes, events and spans.
+// Every generated check and conversion of options is called.
 func TestLayers(t *testing.T) {
 	for _, violation := range checkLayers(t, nil) {
 		t.Error(violation)
@@ -89,19 +93,30 @@ func checkLayers(t *testing.T, added map[string]string) (violations []string) {
 		where := fmt.Sprintf("%s:%d: ", filepath.Base(p.Filename), p.Line)
 		violations = append(violations, where+fmt.Sprintf(format, args...))
 	}
-	layerAt := func(at token.Pos) string { return layerOf(filepath.Base(fset.Position(at).Filename)) }
+	fileAt := func(at token.Pos) string { return filepath.Base(fset.Position(at).Filename) }
+	layerAt := func(at token.Pos) string { return layerOf(fileAt(at)) }
 	for _, file := range files {
 		if rowOf(layerAt(file.Package)) < 0 {
 			report(file.Package, "the file's name begins with no layer")
 		}
 	}
-	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
+	info := &types.Info{Uses: map[*ast.Ident]types.Object{}, Defs: map[*ast.Ident]types.Object{}}
 	config := types.Config{Importer: importer.ForCompiler(fset, "gc", openExport)}
 	sdk, err := config.Check("fitz", fset, files, info)
 	if err != nil {
 		t.Fatal(err)
 	}
+	uncalled := map[types.Object]bool{}
+	for name, object := range info.Defs {
+		if _, isMethod := object.(*types.Func); isMethod && fileAt(name.Pos()) == optionsFile {
+			uncalled[object] = true
+		}
+	}
 	for use, object := range info.Uses {
+		delete(uncalled, object)
+		if fileAt(use.Pos()) == optionsFile {
+			continue
+		}
 		user := layerAt(use.Pos())
 		if object.Pkg() == sdk {
 			if owner := layerAt(object.Pos()); owner != user && rowOf(owner) >= rowOf(user) {
@@ -110,6 +125,9 @@ func checkLayers(t *testing.T, added map[string]string) (violations []string) {
 		} else if domain := domainOf(object); domain != "" && rowOf(user) <= rowOf("core") {
 			report(use.Pos(), "%s uses %s.%s of the domain %s", user, object.Pkg().Name(), use.Name, domain)
 		}
+	}
+	for method := range uncalled {
+		report(method.Pos(), "nothing calls %s, so these options have no effect or are not checked", method.Name())
 	}
 	slices.Sort(violations)
 	return violations

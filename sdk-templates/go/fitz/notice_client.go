@@ -189,7 +189,7 @@ func (n *NoticeClient) Subscribe(
 	ctx context.Context, pattern string, o *SubscribeOptions,
 ) (*NoticeSubscription, error) {
 	feed := &sdk.NoticeFeed
-	if o.complete().NoEcho {
+	if o != nil && o.NoEcho {
 		feed = noEchoFeed
 	}
 	return n.engine.subscribe(ctx, feed, pattern, o)

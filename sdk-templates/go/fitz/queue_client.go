@@ -1,10 +1,8 @@
 package fitz
 
 import (
-	"cmp"
 	"context"
 	"sync/atomic"
-	"time"
 
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -36,23 +34,6 @@ func (q *QueueClient) opened(s *session) {
 
 func (q *QueueClient) ended(*session, error) { q.consumers.review() }
 
-// ReceiveOptions are the options of Receive. Nil and zero fields mean the defaults.
-type ReceiveOptions struct {
-	Count       int           // at most so many messages, up to queue_batch_max; 0: one
-	Wait        time.Duration // for the first message; 0: none
-	Reservation time.Duration // after which the messages are delivered again
-
-	// Attachments also receives messages that have an attachment. Without it they wait for another consumer.
-	Attachments bool
-}
-
-// complete returns the options with the defaults filled in.
-func (o *ReceiveOptions) complete() ReceiveOptions {
-	all := *cmp.Or(o, &ReceiveOptions{})
-	all.Count, all.Reservation = cmp.Or(all.Count, 1), cmp.Or(all.Reservation, sdk.DefaultQueueReservation)
-	return all
-}
-
 // Receive reserves the oldest messages of the queues that match a selector. It returns none when the wait is over.
 // The caller settles each message, and extends it when the work takes longer; Consume does both. Closing the
 // client frees the messages that have no outcome yet.
@@ -60,7 +41,11 @@ func (o *ReceiveOptions) complete() ReceiveOptions {
 // Large bodies are fetched before Receive returns, and it returns fewer messages once they add up to 64 MiB. If one
 // cannot be fetched, Receive fails, that message uses an attempt, and the others are released.
 func (q *QueueClient) Receive(ctx context.Context, selector string, o *ReceiveOptions) ([]*QueueMessage, error) {
-	t := take{ReceiveOptions: o.complete(), selector: selector}
+	options, err := o.complete()
+	if err != nil {
+		return nil, in(sdk.OpQueueReceive, selector, invalid(err))
+	}
+	t := take{ReceiveOptions: options, selector: selector}
 	if _, err := t.request(); err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package fitz
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,21 +9,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
-
-// StepOptions are the options of a flow's step. Nil and zero fields mean the defaults.
-type StepOptions struct {
-	// Attempts is how often the function is tried in this run, with exponential backoff from half a second. The default
-	// is 3 (flow_step_attempts), or the job's MaxAttempts if that is lower. If it is set and the step's failure escapes
-	// the handler, the job becomes a dead letter.
-	Attempts int
-	// Timeout is how long one try may run before its context is cancelled. A value that it returns within the next 5
-	// seconds still counts (queue_timeout_grace). After that, no further try begins. The default is no limit.
-	Timeout time.Duration
-	// Added marks a step that a deploy has added for all jobs, also for those that have already passed this point. Its
-	// function may run before the flow has repeated the calls of earlier runs, and the journal does not record it. To
-	// leave those jobs out, use Flow.Patched instead. The default is false.
-	Added bool
-}
 
 // Step returns the stored value of a flow's step. If there is none, it first calls run and stores its value, which
 // outlasts retries, suspensions and restarts. run is called at least once: a crash before its value is durable repeats
@@ -68,12 +52,12 @@ func (f *Flow) Step(ctx context.Context, name string, run func(context.Context) 
 func StepWith[T any](
 	ctx context.Context, flow *Flow, name string, codec Codec[T], run func(context.Context) (T, error), o *StepOptions,
 ) (none T, _ error) {
-	options := *cmp.Or(o, &StepOptions{})
+	options, err := o.complete()
 	switch {
 	case run == nil:
 		return none, flow.reject(name, "needs a function")
-	case options.Attempts < 0 || options.Timeout < 0:
-		return none, flow.reject(name, fmt.Sprintf("has a negative option: %+v", options))
+	case err != nil:
+		return none, flow.reject(name, "has an invalid option: "+err.Error())
 	}
 	call, err := flow.beginCall(ctx, name, options.Added, flow.names.beginStep)
 	if err != nil {

@@ -20,8 +20,10 @@ type intake struct {
 
 // terms returns what a TAKE asks for. The lock is held once the consumer runs.
 func (k *QueueConsumer) terms(count int, wait time.Duration) take {
-	o := &k.options
-	return take{ReceiveOptions{min(count, bounds.QueueBatchMax), wait, k.reservation, o.Attachments}, k.selector, true}
+	o := ReceiveOptions{
+		Count: min(count, bounds.QueueBatchMax), Wait: wait, Reservation: k.reservation, Attachments: k.options.Attachments,
+	}
+	return take{o, k.selector, true}
 }
 
 // nextTake returns how many messages to ask for now. If that is any, a TAKE must follow. The lock is held.

@@ -28,19 +28,11 @@ type take struct {
 	settles  bool // every reservation will end with SETTLE, as a consumer's does
 }
 
-// request returns one TAKE, or what is wrong with the options or the selector.
+// request returns one TAKE, or what is wrong with the selector.
 func (t take) request() (*request, error) {
-	reservation, err := sdk.Units[uint64]("reservation", t.Reservation, secondMs)
-	wait, other := sdk.Units[uint64]("wait", t.Wait, secondMs)
-	if t.Count < 1 || t.Count > bounds.QueueBatchMax {
-		err = errors.New("number of messages: out of range")
-	}
-	if err = cmp.Or(err, other); err != nil {
-		return nil, in(takeOperation.Name, t.selector, invalid(err))
-	}
 	value, err := encode(takeOperation, t.selector, &wire.QueueTakeRequest{
-		Selector: t.selector, Reservation: reservation, Batch: uint32(t.Count),
-		Wait: min(wait, bounds.QueueWaitSecsMax), Settles: t.settles,
+		Selector: t.selector, Reservation: seconds(t.Reservation), Batch: uint32(t.Count),
+		Wait: min(seconds(t.Wait), bounds.QueueWaitSecsMax), Settles: t.settles,
 		Attachments: t.Attachments, HasAttachments: t.Attachments,
 	})
 	return &request{typ: takeOperation.Type, value: value, wait: min(t.Wait, longestWait)}, err

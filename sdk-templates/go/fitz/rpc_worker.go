@@ -47,21 +47,6 @@ type RPCRequest struct {
 	sequence uint64
 }
 
-// ServeOptions are the options of a worker. Nil and the zero value mean the defaults.
-type ServeOptions struct {
-	Concurrency int // handlers that run at a time; further calls wait in the broker
-
-	// Attachments also serves calls that have an attachment. Without it the broker passes them to other workers.
-	Attachments bool
-}
-
-// complete returns the options with the defaults filled in.
-func (o *ServeOptions) complete() ServeOptions {
-	all := *cmp.Or(o, &ServeOptions{})
-	all.Concurrency = cmp.Or(all.Concurrency, sdk.DefaultRPCConcurrency)
-	return all
-}
-
 // RPCWorker serves the calls of a pattern, in every session of its client, until it is drained or closed. All methods
 // may be called from any goroutine.
 type RPCWorker struct {
@@ -70,7 +55,7 @@ type RPCWorker struct {
 	pattern string
 	value   []byte // of its 300
 	handler RPCHandler
-	credit  int
+	options ServeOptions
 	life    context.Context // of the handlers
 	close   context.CancelFunc
 	serving context.Context // ends when it takes no new calls
@@ -105,16 +90,19 @@ func (r *RPCClient) Serve(
 		err = in(op.Name, pattern, err)
 		done(err)
 	}()
-	concurrency, attachments := o.complete().Concurrency, o.complete().Attachments
-	if handler == nil || concurrency < 1 || concurrency > bounds.RPCWorkerCreditMax {
-		return nil, invalid(fmt.Errorf("a worker needs a handler and a concurrency from 1 to %d", bounds.RPCWorkerCreditMax))
+	options, err := o.complete()
+	if handler == nil {
+		err = errors.New("a worker needs a handler")
+	}
+	if err != nil {
+		return nil, invalid(err)
 	}
 	w := &RPCWorker{
-		engine: c, rpc: r, pattern: pattern, handler: handler, credit: concurrency, done: make(chan struct{}),
+		engine: c, rpc: r, pattern: pattern, handler: handler, options: options, done: make(chan struct{}),
 	}
 	if w.value, err = encode(&op, pattern, &wire.RPCSubscribeWorkerRequest{
-		Pattern: pattern, MaxConcurrent: uint32(concurrency), HasExt: true, Ext: wire.RPCWorkerExt{Cancellation: true},
-		Attachments: attachments, HasAttachments: attachments,
+		Pattern: pattern, MaxConcurrent: uint32(options.Concurrency), HasExt: true, Ext: wire.RPCWorkerExt{Cancellation: true},
+		Attachments: options.Attachments, HasAttachments: options.Attachments,
 	}); err != nil {
 		return nil, err
 	}
@@ -370,7 +358,7 @@ func (s *session) invoked(value []byte) error {
 		return violation("a duplicate id of a running call", nil)
 	}
 	e := s.rpc().workers[binary.BigEndian.Uint64(r.id[:])]
-	if e == nil || e.closed || e.worker.life.Err() != nil || e.running == e.worker.credit {
+	if e == nil || e.closed || e.worker.life.Err() != nil || e.running == e.worker.options.Concurrency {
 		if len(s.out) >= backlogMax {
 			return violation("calls whose refusals are not read", nil)
 		}

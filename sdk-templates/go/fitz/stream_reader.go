@@ -71,37 +71,7 @@ func (on axis) after(e *wire.StreamFetchedRecord) uint64 {
 	return [...]uint64{e.GlobalOffset, e.RealmOffset, e.AreaOffset, e.ResourceOffset}[on] + 1
 }
 
-// ReadOptions says which records to read. Nil and zero fields mean all. Every condition on the type must hold.
-//
-// A reader gets every record after its position, or an error: stream.records_removed if retention or a delete has removed
-// one, and stream.log_replaced if the broker's data was restored or replaced. Without a position it begins with the
-// first record that exists.
-type ReadOptions struct {
-	From        uint64   // a position of the same selector; for one log, the offset of the first record
-	Types       []string // the type is one of these
-	ExceptTypes []string // the type is not one of these
-	TypePrefix  string   // the type begins with this
-	PageSize    int      // at most so many items are asked for at a time; 0: stream_read_items_max
-
-	// Cursor continues where StreamRecord.Cursor or StreamReader.Cursor was taken, with the same selector. The empty
-	// string is no position, and a decimal number means From. Cursor, From, FromEnd and Since exclude each other.
-	Cursor string
-	// FromEnd starts after the last record that exists when the reader's first loop begins.
-	FromEnd bool
-	// Since starts at the first record that was stored at or after this time, by the broker's clock.
-	Since time.Time
-	// DataID is the StreamReader.DataID that was stored with From; a Cursor contains both. Without it, a reader notices a
-	// restore only while From is beyond the end of the log.
-	DataID uint64
-	// FailOnRemoved makes a reader without a position fail with stream.records_removed also at records that were removed
-	// before it began.
-	FailOnRemoved bool
-	// SkipRemoved passes over all removed records instead of failing. A reader reports the number of records that it
-	// passes over as EventStreamRecordsRemoved and a logged warning.
-	SkipRemoved bool
-}
-
-// check reports options that are out of range or contradict each other.
+// check reports options that contradict each other.
 func (o *ReadOptions) check() error {
 	starts := 0
 	for _, given := range []bool{o.Cursor != "", o.From > 0, o.FromEnd, !o.Since.IsZero()} {
@@ -110,8 +80,6 @@ func (o *ReadOptions) check() error {
 		}
 	}
 	switch {
-	case o.PageSize < 0 || o.PageSize > bounds.StreamReadItemsMax:
-		return errors.New("page size: out of range")
 	case starts > 1:
 		return errors.New("only one of Cursor, From, FromEnd and Since can say where to start")
 	case o.Cursor != "" && o.DataID != 0:
@@ -164,14 +132,15 @@ type StreamReader struct {
 // stream://acme/orders/*. Nothing is sent before its loop; a selector or an option that cannot be is yielded there as
 // config.invalid.
 func (s *StreamClient) Read(selector string, o *ReadOptions) *StreamReader {
-	o = cmp.Or(o, &ReadOptions{})
+	options, bad := o.complete()
+	o = &options
 	parsed, err := route.Stream.ParseSelector(selector)
 	filter, other := o.filter()
 	r := &StreamReader{engine: s.engine, axis: axis(parsed.Prefix()), request: wire.StreamFetchRequest{
 		Selector: selector, Limit: uint32(cmp.Or(o.PageSize, bounds.StreamReadItemsMax)),
 		Filter: filter, HasFilter: filter != nil,
 	}, removals: removals{engine: s.engine, selector: selector}}
-	if err = cmp.Or(err, o.check(), other, r.place.begin(selector, o)); err != nil {
+	if err = cmp.Or(err, bad, o.check(), other, r.place.begin(selector, o)); err != nil {
 		r.err = in(sdk.OpStreamRead, selector, invalid(err))
 	}
 	if o.FromEnd || !o.Since.IsZero() {

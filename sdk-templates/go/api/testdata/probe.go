@@ -1,7 +1,6 @@
 package fitz
 
 import (
-	"errors"
 	"fmt"
 	"reflect"
 	"time"
@@ -16,16 +15,16 @@ func Probe(constants map[string]any) {
 		probeValue("constant", name, value)
 	}
 	connect, err := newOptions(nil)
-	observe, other := new(ObserveOptions).complete()
-	if err := errors.Join(err, other); err != nil {
+	if err != nil {
 		panic(err)
 	}
 	acquire := new(AcquireOptions).complete()
 	probeValue("default", "WithWaitForBroker", connect.wait)
 	probeValue("default", "AcquireOptions.AutoRenew", !acquire.ManualRenew)
 	for _, o := range []any{
-		connect.limits, observe, acquire, new(SubscribeOptions).complete(), new(ServeOptions).complete(),
-		new(ReceiveOptions).complete(), new(ConsumeOptions).complete(), new(OutboxOptions).complete(),
+		connect.limits, acquire, probeDefaults[ObserveOptions](), probeDefaults[SubscribeOptions](),
+		probeDefaults[ServeOptions](), probeDefaults[ReceiveOptions](), probeDefaults[ConsumeOptions](),
+		probeDefaults[OutboxOptions](),
 	} {
 		probeValue("default", reflect.TypeOf(o).Name(), o)
 	}
@@ -39,6 +38,17 @@ func Probe(constants map[string]any) {
 	for code := range sdk.Conditions {
 		meaning(local(Code(code), "", nil))
 	}
+}
+
+func probeDefaults[T any, P interface {
+	*T
+	complete() (T, error)
+}]() T {
+	all, err := P(nil).complete()
+	if err != nil {
+		panic(err)
+	}
+	return all
 }
 
 func probeValue(kind, name string, value any) {

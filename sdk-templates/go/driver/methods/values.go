@@ -4,7 +4,9 @@
 package methods
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"iter"
 
@@ -49,6 +51,23 @@ func scan[T any](p *parser, x any) (value T) {
 	}
 	return value
 }
+
+// take removes an argument, and reports whether it was given and is not null.
+func take(arguments map[string]json.RawMessage, name string) (json.RawMessage, bool) {
+	x, given := arguments[name]
+	delete(arguments, name)
+	return x, given && string(x) != "null"
+}
+
+func decode[T any](p *parser, x json.RawMessage) (value T) {
+	if err := json.Unmarshal(x, &value); err != nil {
+		p.err = fmt.Errorf("%s: %w", x, err)
+	}
+	return value
+}
+
+// decodeNumber reads a whole number, which may also be a decimal string.
+func decodeNumber[T any](p *parser, x json.RawMessage) T { return decode[T](p, bytes.Trim(x, `"`)) }
 
 func parseStrings(p *parser, x any) []string {
 	return convert(parseAs[[]any](p, x), func(one any) string { return parseAs[string](p, one) })

@@ -13,10 +13,7 @@ func syncWrites(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 }
 
 func openOutbox(_ context.Context, c *call, x *fitz.Client) (result, error) {
-	a := &c.Args
-	c.keep(x.Queue().Outbox(a.Route, &fitz.OutboxOptions{
-		Full: a.Full, Level: a.Level, MaxMessages: a.MaxMessages, MaxBytes: a.MaxBytes, InDoubt: a.InDoubt,
-	}))
+	c.keep(x.Queue().Outbox(c.Args.Route, c.options.(*fitz.OutboxOptions)))
 	return nil, nil
 }
 

@@ -46,10 +46,7 @@ func (c *call) keepMessage(x *fitz.Client, m *fitz.QueueMessage) result {
 }
 
 func receive(ctx context.Context, c *call, x *fitz.Client) (result, error) {
-	a := &c.Args
-	messages, err := x.Queue().Receive(ctx, a.Selector, &fitz.ReceiveOptions{
-		Count: a.Count, Wait: a.wait(), Reservation: a.ReservationMs.duration(), Attachments: a.Attachments,
-	})
+	messages, err := x.Queue().Receive(ctx, c.Args.Selector, c.options.(*fitz.ReceiveOptions))
 	items := []result{}
 	for _, m := range messages {
 		items = append(items, c.keepMessage(x, m))
@@ -83,8 +80,10 @@ func completeMessage(ctx context.Context, m *fitz.QueueMessage, _ *args) error {
 	return m.Complete(ctx)
 }
 
-func retryMessage(ctx context.Context, m *fitz.QueueMessage, a *args) error {
-	return m.Retry(ctx, a.Reason, &fitz.RetryOptions{Delay: a.DelayMs.duration(), Undecodable: a.Undecodable})
+func retryMessage(ctx context.Context, c *call) (result, error) {
+	return onMessage(func(ctx context.Context, m *fitz.QueueMessage, a *args) error {
+		return m.Retry(ctx, a.Reason, c.options.(*fitz.RetryOptions))
+	})(ctx, c)
 }
 
 func rejectMessage(ctx context.Context, m *fitz.QueueMessage, a *args) error {
@@ -95,8 +94,10 @@ func snoozeMessage(ctx context.Context, m *fitz.QueueMessage, a *args) error {
 	return m.Snooze(ctx, a.DelayMs.duration())
 }
 
-func pauseMessage(ctx context.Context, m *fitz.QueueMessage, a *args) error {
-	return m.Pause(ctx, a.DelayMs.duration(), &fitz.PauseOptions{WholeQueue: a.WholeQueue})
+func pauseMessage(ctx context.Context, c *call) (result, error) {
+	return onMessage(func(ctx context.Context, m *fitz.QueueMessage, a *args) error {
+		return m.Pause(ctx, a.DelayMs.duration(), c.options.(*fitz.PauseOptions))
+	})(ctx, c)
 }
 
 func setResult(_ context.Context, m *fitz.QueueMessage, a *args) error {
@@ -116,11 +117,7 @@ type consumer struct {
 func consume(ctx context.Context, c *call, x *fitz.Client) (_ result, err error) {
 	k, a := &consumer{}, &c.Args
 	c.keep(k) // a handler may begin at once
-	k.QueueConsumer, err = x.Queue().Consume(ctx, a.Selector, k.handler(c, x), &fitz.ConsumeOptions{
-		Concurrency: a.Concurrency, Reservation: a.ReservationMs.duration(), Prefetch: a.Prefetch,
-		Timeout: a.TimeoutMs.duration(), Attachments: a.Attachments,
-		CompleteOnReturn: a.CompleteOnReturn, StopWhenStuck: a.StopWhenStuck,
-	})
+	k.QueueConsumer, err = x.Queue().Consume(ctx, a.Selector, k.handler(c, x), c.options.(*fitz.ConsumeOptions))
 	return nil, err
 }
 

@@ -76,7 +76,7 @@ func serve(ctx context.Context, c *call, x *fitz.Client) (_ result, err error) {
 			c.emit(c.As, "rpc.cancelled", result{"request": id})
 			return nil, ctx.Err()
 		}
-	}, &fitz.ServeOptions{Concurrency: c.Args.Concurrency, Attachments: c.Args.Attachments})
+	}, c.options.(*fitz.ServeOptions))
 	if err == nil {
 		c.keep(w)
 	}

@@ -146,15 +146,18 @@ type call struct {
 	Of      string
 	As      string
 	Args    args
+
+	options any // points to the SDK's options struct, if the specification declares one for the command
 }
 
 // command starts what a line asks for. An error means that the line is no command.
 func (d *driver) command(line []byte) error {
 	c := &call{driver: d}
+	line, badOption := c.takeOptions(line)
 	folded := keys.ReplaceAllFunc(line, func(key []byte) []byte { return bytes.ReplaceAll(key, []byte("_"), nil) })
 	decoder := json.NewDecoder(bytes.NewReader(folded))
 	decoder.DisallowUnknownFields()
-	bad := decoder.Decode(c)
+	bad := cmp.Or(decoder.Decode(c), badOption)
 	if bad == nil && c.Args.Values != nil { // the keys of a method's values keep their underscores
 		var exact struct {
 			Args struct{ Values map[string]any }
@@ -290,42 +293,34 @@ func describe(err error) result {
 	return out
 }
 
-// args are the arguments of all commands.
+// args are the arguments of all commands, apart from the options that takeOptions decodes.
 type args struct {
-	URL, Mode, Route, Selector, Cursor, CursorOf, Dir, Fail   string
-	Bytes                                                     hexBytes
-	Crash                                                     bool
-	TokenFile, CAFile, ServerName, ClientCert, ClientKey      string
-	OwnerID, Token                                            *string // nil: not given
-	Method                                                    string
-	Values, Options                                           map[string]any
-	Tokens                                                    []any
-	WaitForBroker, ManualRenew, Heed, Paused, IncludeRenewals bool
-	ID, Request                                               uint64
-	N                                                         *int
-	InFlight, StatusEvents, Concurrency                       int
-	PageSize, Buffer, ChangeBuffer, MaxItems                  int
-	QueueBytes, MaxFrame                                      int64
-	ReconcileJitter                                           float64
-	ConnectTimeoutMs, RequestTimeoutMs, CloseTimeoutMs        ms
-	TTLMs, TimeoutMs, ExpectedTTLMs                           ms
-	ReconcileMinMs, ReconcileMaxMs, WallShiftMs, ToMs, Seed   ms
+	URL, Mode, Route, Selector, CursorOf, Dir, Fail      string
+	Bytes                                                hexBytes
+	Crash                                                bool
+	TokenFile, CAFile, ServerName, ClientCert, ClientKey string
+	OwnerID, Token                                       *string // nil: not given
+	Method                                               string
+	Values, Options                                      map[string]any
+	Tokens                                               []any
+	WaitForBroker, ManualRenew, Heed, Paused             bool
+	ID, Request                                          uint64
+	N                                                    *int
+	InFlight, StatusEvents, PageSize                     int
+	QueueBytes, MaxFrame                                 int64
+	ConnectTimeoutMs, RequestTimeoutMs, CloseTimeoutMs   ms
+	TTLMs, TimeoutMs                                     ms
+	WallShiftMs, ToMs, Seed                              ms
 
 	// Of the durable domains.
 	Key, Prefix, End, Metadata                         hexBytes
-	Start                                              string // hex for a range of keys, a word for a consumer
+	Start                                              string // in hex
 	ReadOnly, Buffered, Reverse, Stuck, Follow, Single bool
-	NoEcho                                             bool
-	Type, TypePrefix, Cron, Reason, Text               string
-	Undecodable, WholeQueue                            bool
-	Types, ExceptTypes                                 []string
+	Type, Cron, Reason, Text                           string
 	Entries                                            []args
-	Count, Prefetch                                    int
-	Message, Offset, From                              u64
+	Message, Offset                                    u64
 	DelayMs, ReservationMs                             ms
-	FromEnd, FailOnRemoved, SkipRemoved                bool
-	SinceMs                                            *ms
-	DataID, Version                                    u64
+	Version                                            u64
 	IfVersion, ExpectedOffset                          *u64
 
 	// Of commits.
@@ -338,19 +333,17 @@ type args struct {
 	ExpiresAfterMs        ms
 
 	// Of attachments and the outbox.
-	Attachment                           *attachment
-	Source                               string
-	Attachments, Hold, Download, Discard bool
-	BodyMax, MaxBytes                    int64
-	Transfers, MaxMessages               int
-	Level                                fitz.Level
-	Full                                 fitz.OutboxFull
-	Number, Zeros                        u64
+	Attachment              *attachment
+	Source                  string
+	Hold, Download, Discard bool
+	BodyMax                 int64
+	Transfers               int
+	Level                   fitz.Level
+	Number, Zeros           u64
 
 	// Of the feature workers.
-	CompleteOnReturn, StopWhenStuck, Naive, Jump, Events bool
-	InDoubt                                              fitz.OutboxInDoubt
-	ServiceName                                          string
+	Naive, Jump, Events bool
+	ServiceName         string
 
 	OpenTelemetry bool // of the feature opentelemetry
 
@@ -359,8 +352,6 @@ type args struct {
 	Queue  limitOrRoute
 	Keys   []hexBytes
 	Amount ms // any signed number
-	Order  fitz.StreamConsumerOrder
-	Window uint32
 
 	// Of flows.
 	Name, Step   string

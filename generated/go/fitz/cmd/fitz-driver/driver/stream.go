@@ -5,7 +5,6 @@ package driver
 import (
 	"context"
 	"encoding/hex"
-	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
@@ -28,15 +27,7 @@ func shownHeaders(headers map[string]string) map[string]string {
 }
 
 func consumeStream(ctx context.Context, c *call, x *fitz.Client) (_ result, err error) {
-	k, a := &consumer{}, &c.Args
-	o := &fitz.StreamConsumeOptions{
-		Order: a.Order, Start: fitz.StreamConsumerStart(a.Start), Window: a.Window,
-		Types: a.Types, ExceptTypes: a.ExceptTypes, TypePrefix: a.TypePrefix,
-		Concurrency: a.Concurrency, Reservation: a.ReservationMs.duration(), Timeout: a.TimeoutMs.duration(),
-	}
-	if a.SinceMs != nil {
-		o.Since = time.UnixMilli(int64(*a.SinceMs))
-	}
+	k, a, o := &consumer{}, &c.Args, c.options.(*fitz.StreamConsumeOptions)
 	c.keep(k) // a handler may begin at once
 	k.QueueConsumer, err = x.Stream().Consume(ctx, a.Selector, a.Queue.route, k.handler(c, x), o)
 	return nil, err
@@ -72,16 +63,7 @@ func openReader(_ context.Context, c *call, x *fitz.Client) (result, error) {
 	if a.Follow {
 		open = x.Stream().Follow
 	}
-	o := &fitz.ReadOptions{
-		From: uint64(a.From), PageSize: a.PageSize,
-		Types: a.Types, ExceptTypes: a.ExceptTypes, TypePrefix: a.TypePrefix,
-		FromEnd: a.FromEnd, DataID: uint64(a.DataID), FailOnRemoved: a.FailOnRemoved,
-		Cursor: a.Cursor, SkipRemoved: a.SkipRemoved,
-	}
-	if a.SinceMs != nil {
-		o.Since = time.UnixMilli(int64(*a.SinceMs))
-	}
-	reader := open(a.Selector, o)
+	reader := open(a.Selector, c.options.(*fitz.ReadOptions))
 	readSubscription(c, reader.All, record).reader = reader
 	return nil, nil
 }

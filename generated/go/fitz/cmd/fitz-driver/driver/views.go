@@ -186,7 +186,7 @@ func closeStream(_ context.Context, _ *call, s *stream) (result, error) {
 const subscriptionAhead = 1 << 12
 
 func openSubscription(ctx context.Context, c *call, x *fitz.Client) (result, error) {
-	sub, err := x.Lease().Subscribe(ctx, c.Args.Selector, &fitz.SubscribeOptions{Buffer: c.Args.Buffer})
+	sub, err := x.Lease().Subscribe(ctx, c.Args.Selector, c.options.(*fitz.SubscribeOptions))
 	if err != nil {
 		return nil, err
 	}
@@ -209,13 +209,7 @@ func readSubscription[T any](c *call, items func(context.Context) iter.Seq2[T, e
 }
 
 func openObserver(_ context.Context, c *call, x *fitz.Client) (result, error) {
-	a := &c.Args
-	o, err := x.Lease().Observe(a.Selector, &fitz.ObserveOptions{
-		ExpectedTTL: a.ExpectedTTLMs.duration(), ReconcileMin: a.ReconcileMinMs.duration(),
-		ReconcileMax:    a.ReconcileMaxMs.duration(),
-		ReconcileJitter: a.ReconcileJitter, PageSize: a.PageSize, ChangeBuffer: a.ChangeBuffer,
-		IncludeRenewals: a.IncludeRenewals, MaxItems: a.MaxItems,
-	})
+	o, err := x.Lease().Observe(c.Args.Selector, c.options.(*fitz.ObserveOptions))
 	if err != nil {
 		return nil, err
 	}
