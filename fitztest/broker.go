@@ -220,7 +220,7 @@ func (b *Broker) Advance(d time.Duration) {
 	b.options.manual.Advance(d)
 }
 
-// SetWall sets the time of day of a broker that was started WithManualClock. No deadline notices (L-14).
+// SetWall sets the time of day of a broker that was started WithManualClock. It affects no deadline.
 func (b *Broker) SetWall(wall time.Time) {
 	b.tb.Helper()
 	if b.options.manual == nil {
@@ -241,7 +241,8 @@ func (b *Broker) Stop() {
 	running.Close()
 }
 
-// Shutdown ends the broker in order: sessions get GOAWAY and have the grace of the broker to leave, at most until ctx ends (W-37).
+// Shutdown stops the broker gracefully: sessions get GOAWAY and have the broker's grace period to leave, at most until
+// ctx ends.
 func (b *Broker) Shutdown(ctx context.Context) {
 	b.mu.Lock()
 	running := b.running

@@ -33,7 +33,7 @@ func (c *Clock) Advance(d time.Duration) { c.manual.Advance(d) }
 // Jump is Advance for a process that was stopped for d: the clock moves first, and the calls that became due are late.
 func (c *Clock) Jump(d time.Duration) { c.manual.Jump(d) }
 
-// SetWall sets the time of day, as when the clock of a machine is corrected. No deadline notices (L-14).
+// SetWall sets the time of day, as when the clock of a machine is corrected. It affects no deadline.
 func (c *Clock) SetWall(wall time.Time) { c.manual.SetWall(wall) }
 
 // Next returns how long it is until the earliest pending call; 0 when it is due. False: none is pending.

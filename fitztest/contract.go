@@ -10,9 +10,9 @@ import (
 	"github.com/fitzwire/fitz/internal/deploy"
 )
 
-// WithContract applies a contract file to the family of anonymous clients before Start returns, as
-// "fitz contract apply" does, and again after a Restart that loses the data. It may be repeated. A
-// contract that is invalid or cannot be applied fails the test.
+// WithContract applies a contract file to the tenant of anonymous clients before Start returns, as "fitz contract
+// apply" does, and again after a Restart that loses the data. It may be repeated. A contract that is invalid or cannot
+// be applied fails the test.
 func WithContract(path string) Option {
 	return func(o *options) { o.contracts = append(o.contracts, path) }
 }

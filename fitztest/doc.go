@@ -15,8 +15,8 @@
 // drop, repeat or change single frames by message number and direction. Broker.Holder is another client, which no fault reaches.
 // WithWebSocket makes a broker that is reached through WebSocket, with the same faults.
 //
-// WithTokens adds listeners that ask for tokens, and Broker.Token and Broker.Mint make tokens, good and bad ones, of two families. A program that
-// gets its token from somewhere is given one of the broker:
+// WithTokens adds listeners that ask for tokens, and Broker.Token and Broker.Mint make tokens, good and bad ones, of
+// two tenants. A program that gets its token from somewhere is given one of the broker:
 //
 //	broker := fitztest.Start(t, fitztest.WithTokens())
 //	token := broker.Mint(fitztest.Claims{Permissions: []string{"lease://acme/**#read"}, Expires: time.Minute})

@@ -23,7 +23,7 @@ const (
 // heldMax is how many frames may be held at a time. A test that holds more fails.
 const heldMax = 1 << 16
 
-// Frame is one record on its way, together with the label in front of it.
+// Frame is one record on its way, together with its correlation ID.
 type Frame struct {
 	Direction Direction
 	Type      wire.MessageType
@@ -35,8 +35,8 @@ type Frame struct {
 type Filter struct {
 	Direction Direction
 	Type      wire.MessageType
-	Skip      int // so many pass first
-	Count     int // so many are chosen; 0: all
+	Skip      int // how many matching frames pass before the first is chosen
+	Count     int // how many frames are chosen; zero chooses all
 	// Match is a further demand; nil: none.
 	Match func(Frame) bool
 }
@@ -188,7 +188,7 @@ func (n *Network) Dials() int {
 	return n.dials
 }
 
-// Await waits until so many frames of a message have been delivered in a direction in all, or ctx ends.
+// Await waits until a total of count frames of a message have been delivered in a direction, or ctx ends.
 func (n *Network) Await(ctx context.Context, d Direction, typ wire.MessageType, count int) error {
 	return n.await(ctx, func() bool { return n.passed[passedKey{d, typ}] >= count })
 }
@@ -250,7 +250,8 @@ func (n *Network) add(r *Rule) *Rule {
 	return r
 }
 
-// Hold keeps the chosen frames and everything behind them in the same direction of their connection until Release or Remove.
+// Hold keeps the chosen frames and everything after them in the same direction of their connection until Release or
+// Remove.
 func (n *Network) Hold(f Filter) *Rule { return n.add(&Rule{filter: f, action: hold}) }
 
 // HoldAlone keeps the chosen frames; others overtake them.
@@ -276,12 +277,12 @@ func (r *Rule) Hits() int {
 	return r.hit
 }
 
-// Await waits until the rule was applied to so many frames, or ctx ends.
+// Await waits until the rule was applied to hits frames, or ctx ends.
 func (r *Rule) Await(ctx context.Context, hits int) error {
 	return r.network.await(ctx, func() bool { return r.hit >= hits })
 }
 
-// Release delivers what is held, in order. The rule goes on to hold.
+// Release delivers what is held, in order. The rule continues to hold later frames.
 func (r *Rule) Release() {
 	n := r.network
 	n.mu.Lock()
@@ -410,7 +411,7 @@ func (r *relay) message(payload []byte) {
 	r.flush()
 }
 
-// framesOf joins every record of a transport message with the label in front of it. False: it does not hold records.
+// framesOf joins every record of a transport message with its correlation ID. False: it does not hold records.
 func framesOf(d Direction, payload []byte) ([]Frame, bool) {
 	var frames []Frame
 	label := uint64(0)

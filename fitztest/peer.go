@@ -23,7 +23,7 @@ type Script struct {
 	// Hello returns what the session is greeted with after its CONNECT; nil: with nothing, as by a proxy whose broker is down. Without the
 	// function every session gets Greeting.
 	Hello func(s *Session) *wire.ServerHello
-	// Refuse reports whether the session gets a refusal of its token instead (W-34).
+	// Refuse reports whether the session has its token rejected instead.
 	Refuse func(s *Session) bool
 	// Answer gets every frame but CONNECT, CLIENT_HELLO, PING, which is answered, and PONG. Its Value is the function's own.
 	Answer func(s *Session, f Frame)
@@ -253,10 +253,10 @@ func (s *Session) Token() string {
 	return s.token
 }
 
-// Reply answers a request with its own type and label.
+// Reply answers a request with its own type and correlation ID.
 func (s *Session) Reply(request Frame, m Message) { s.send(request.Label, request.Type, m) }
 
-// Refuse answers a request with a refusal.
+// Refuse answers a request with an error response.
 func (s *Session) Refuse(request Frame, code wire.Code, text string) {
 	s.SendValue(request.Label, request.Type, wire.AppendCoded(nil, code, text))
 }
@@ -273,7 +273,8 @@ func (s *Session) send(label uint64, typ wire.MessageType, m Message) {
 	s.SendValue(label, typ, value)
 }
 
-// SendValue sends a record with a value as it is, of at most record_value_max bytes, behind a label unless that is 0.
+// SendValue sends a record with a value as it is, of at most record_value_max bytes, with label as its correlation ID
+// unless that is 0.
 func (s *Session) SendValue(label uint64, typ wire.MessageType, value []byte) {
 	if len(value) > codec.MaxRecordValue {
 		s.peer.tb.Errorf("fitztest: a value of %d bytes is too long for %v; nothing is sent", len(value), typ)

@@ -48,7 +48,7 @@ func (b *Broker) tokenURL(name string) string {
 	return url
 }
 
-// Families that tokens may name. Those of FamilyDev see what clients without a token see; families see nothing of each other.
+// The tenants that tokens may name. Clients without a token belong to FamilyDev. Tenants cannot see each other's data.
 const (
 	FamilyDev = settings.DevelopmentFamilyDev
 	FamilyOps = settings.DevelopmentFamilyOps
@@ -62,7 +62,7 @@ type Claims struct {
 	Subject string        // default: that of development
 	Family  string        // FamilyDev or FamilyOps; default FamilyDev
 	Expires time.Duration // from now on the clock of the broker, negative for a token that has expired; default 100 years
-	// Permissions are entries such as "lease://acme/**#read"; nil: everything in every domain.
+	// Permissions are entries such as "lease://acme/**#read". Nil allows everything in every domain.
 	Permissions []string
 }
 

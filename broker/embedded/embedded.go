@@ -115,7 +115,7 @@ func boundURL(listen, bound string) string {
 	return u.String()
 }
 
-// Connect returns a client that is connected in memory. It has every permission in family 1, whatever the listeners
+// Connect returns a client that is connected in memory. It has every permission in tenant 1, whatever the listeners
 // require, because it runs inside the broker's process. The caller closes it.
 func (h *Hub) Connect(ctx context.Context, options ...fitz.Option) (*fitz.Client, error) {
 	return fitz.Connect(ctx, "fitz://embedded", append(slices.Clone(options), fitz.WithDialer(h.Dial))...)

@@ -80,7 +80,7 @@ func (g *lines) structure(name string, t *descriptor.Type) {
 	g.P("type %s struct {", name)
 	g.fields(t.Fields)
 	if t.Record.Part == descriptor.MessagePart {
-		g.comment("If Gap is not nil, this is no item, but the place where some are or may be missing.")
+		g.comment("If Gap is not nil, this is no item, and says that items are or may be missing here.")
 		g.P("Gap *NoticeGap")
 	}
 	g.P("}")

@@ -82,8 +82,8 @@ func nameLists(p *descriptor.Protocol) ([]nameList, error) {
 		}
 		return out
 	}
-	codes, local := nameList{doc: "Codes of refusals.", prefix: "Code", typ: "Code"},
-		nameList{doc: "Codes of conditions that the SDK finds by itself.", prefix: "Code", typ: "Code"}
+	codes, local := nameList{doc: "Codes of errors that the broker returns.", prefix: "Code", typ: "Code"},
+		nameList{doc: "Codes of errors that the SDK detects.", prefix: "Code", typ: "Code"}
 	var retries, outcomes []string
 	for _, e := range p.Errors {
 		codes.names = append(codes.names, sdkName{n.exported(strings.ToLower(e.Name)), descriptor.Dotted(e.Name), e.Doc})
@@ -334,7 +334,7 @@ func (g sdkGen) defaults() {
 		g.f.Const().Id("DefaultURL").Op("=").Lit(g.Spec.Protocol + "://" + l.Address)
 		g.f.Line()
 	}
-	g.f.Add(doc("Defaults of clients (sdk.yaml)."))
+	g.f.Add(doc("Defaults of clients."))
 	g.f.Const().DefsFunc(func(c *jen.Group) {
 		for _, d := range g.Defaults {
 			if d.First != 0 {
@@ -344,20 +344,18 @@ func (g sdkGen) defaults() {
 			if d.Bound != nil {
 				value = jen.Qual(boundsPath, g.exported(d.Bound.Name))
 			}
-			notes := []string{d.Clause}
-			if unit := timeUnit(d.Unit); unit != nil {
+			unit := timeUnit(d.Unit)
+			if unit != nil {
 				value = value.Op("*").Add(unit)
-			} else if d.Bound == nil {
-				notes = []string{d.Unit, d.Clause}
 			}
 			line := c.Id(g.defaultName(d.Name)).Op("=").Add(value)
-			if notes = slices.DeleteFunc(notes, func(s string) bool { return s == "" }); len(notes) > 0 {
-				line.Comment(strings.Join(notes, ", "))
+			if unit == nil && d.Bound == nil && d.Unit != "" {
+				line.Comment(d.Unit)
 			}
 		}
 	})
 	g.f.Line()
-	g.f.Add(doc("Delays between attempts (sdk.yaml)."))
+	g.f.Add(doc("Delays between attempts."))
 	g.f.Var().DefsFunc(func(v *jen.Group) {
 		for _, d := range g.Defaults {
 			if d.First != 0 {
@@ -394,7 +392,7 @@ func (g sdkGen) defaultName(name string) string { return defaultPrefix + g.expor
 
 // attempts writes what the growing delays say beside their delays.
 func (g sdkGen) attempts() {
-	g.f.Add(doc("How often something is tried, and when the delays begin anew (sdk.yaml)."))
+	g.f.Add(doc("Limits of attempts, and the times after which a backoff starts over."))
 	g.f.Const().DefsFunc(func(c *jen.Group) {
 		for _, d := range g.Defaults {
 			if d.Attempts != 0 {
@@ -413,7 +411,7 @@ func (g sdkGen) commandLine() {
 	if len(g.SDK.CommandLine) == 0 {
 		return
 	}
-	g.f.Add(doc("Environment variables of the command line. The SDK does not look at them by itself."))
+	g.f.Add(doc("Environment variables of the command line. The SDK does not read them."))
 	g.f.Const().DefsFunc(func(c *jen.Group) {
 		for _, v := range g.SDK.CommandLine {
 			if v.Env == g.SDK.TokenFileEnv() {

@@ -2,21 +2,20 @@
 
 package fitz
 
-// ClientStats is what a client is at work on at one moment. Of a client that is closed all numbers are 0 but
-// those of type uint64, which count since Connect. It is for watching and for tests that nothing is left behind; the
-// numbers are read one after the other.
+// ClientStats is a snapshot of a client's work, for monitoring and for tests that look for leaks. The fields of type
+// uint64 count since Connect, and all others are 0 once the client is closed. The numbers are not read atomically.
 type ClientStats struct {
 	Pending       int // requests that are sent and whose last reply has not arrived, the given-up ones included
-	GivenUp       int // those of them that were given up
+	GivenUp       int // requests in flight that their callers have abandoned
 	Queued        int // calls that wait for a session
 	Leases        int // held
-	Acquiring     int // acquires that are under way or wait in the line of this client
+	Acquiring     int // acquires that are in flight or queued in this client
 	Registrations int // as the broker knows them: subscriptions and observers of one selector share one
 	Buffered      int // changes that open subscriptions have and their readers have not
 
 	Sessions       uint64 // opened
-	UnknownRecords uint64 // records that the client does not know and has ignored (W-05)
-	LateReplies    uint64 // replies of requests that were given up (W-58)
+	UnknownRecords uint64 // records that the client does not know and has ignored
+	LateReplies    uint64 // replies to requests that were abandoned
 
 	OutboxUnknown uint64 // messages that outboxes have abandoned, and that may or may not be in their queue
 	OutboxUnsent  uint64 // messages that outboxes have abandoned, and that are not in their queue

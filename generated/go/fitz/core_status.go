@@ -13,7 +13,7 @@ type ConnStatus struct {
 	Reason         error  // why, nil while connecting or ready
 	Sessions       uint64 // opened so far, the current one included
 	BrokerLifetime string // of the broker process that the session belongs to; empty when there is no session
-	Missed         uint64 // changes that the reader of StatusChanges missed before this one, because it was behind
+	Missed         uint64 // changes that the reader of StatusChanges missed before this one, because it was too slow
 }
 
 // setStatus changes the status, which does not change any more when the client is closed.

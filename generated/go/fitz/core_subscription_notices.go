@@ -17,7 +17,7 @@ type Notice struct {
 	Route   string
 	Body    []byte        // of a notice, or the payload of a schedule; a hint of KV or of a queue has none
 	Backlog *QueueBacklog // of a hint of a queue, else nil
-	Gap     *NoticeGap    // not nil: this is no notice, but the place where some are or may be missing
+	Gap     *NoticeGap    // if it is not nil, this item is no notice, and says that notices may be missing here
 	Due     time.Time     // the minute for which a schedule fired; zero for other notices
 }
 
@@ -47,9 +47,9 @@ func ownNotice(pushed any) (Notice, *NoticeGap) {
 	return notice, notice.Gap
 }
 
-// Next returns the next notice or gap, or waits for it. Behind the last one it returns *SubscriptionLost when the
-// client was closed, or the refusal that keeps the subscription from coming back; after Close, conn.closed. When ctx
-// ends first its error is returned, and nothing is consumed.
+// Next returns the next notice or gap, or waits for it. After the last notice it returns *SubscriptionLost if the
+// client was closed, or the broker's error if the subscription cannot be restored. After Close it returns conn.closed.
+// When ctx ends first its error is returned, and nothing is consumed.
 func (n *NoticeSubscription) Next(ctx context.Context) (Notice, error) {
 	notice, gap, err := n.items.next(ctx)
 	notice.Gap = gap

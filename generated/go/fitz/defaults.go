@@ -18,7 +18,7 @@ const EnvTokenFile = "FITZ_TOKEN_FILE"
 // DefaultURL is the address of a broker on the same machine that was started without options.
 const DefaultURL = "fitz://localhost:4191"
 
-// Defaults of clients (sdk.yaml).
+// Defaults of clients.
 const (
 	DefaultConnectTimeout              = 10 * time.Second
 	DefaultRequestTimeout              = bounds.SDKRequestTimeoutMs * time.Millisecond
@@ -34,49 +34,49 @@ const (
 	DefaultAcquireTTL                  = 30 * time.Second
 	DefaultKillAfter                   = 2 * time.Second
 	DefaultReleaseTimeout              = 5 * time.Second
-	DefaultRenewFraction               = 3                       // parts of the ttl, L-96
-	DefaultRenewJitter                 = 0.1                     // part, L-96
-	DefaultLostMarginFraction          = 10                      // parts of the ttl, L-95
-	DefaultLostMarginMin               = 250 * time.Millisecond  // L-95
-	DefaultLostMarginMax               = 5000 * time.Millisecond // L-95
-	DefaultDrainHolderFactor           = 4                       // times the close timeout, L-108
+	DefaultRenewFraction               = 3   // parts of the ttl
+	DefaultRenewJitter                 = 0.1 // part
+	DefaultLostMarginFraction          = 10  // parts of the ttl
+	DefaultLostMarginMin               = 250 * time.Millisecond
+	DefaultLostMarginMax               = 5000 * time.Millisecond
+	DefaultDrainHolderFactor           = 4 // times the close timeout
 	DefaultReconcileMin                = bounds.ObsReconcileMinMs * time.Millisecond
 	DefaultReconcileMax                = bounds.ObsReconcileMaxMs * time.Millisecond
-	DefaultReconcileJitter             = 0.2                     // part, OB-41
-	DefaultOutageLogAfter              = 10 * time.Second
-	DefaultOutageLogInterval           = 60 * time.Second
-	DefaultRPCConcurrency              = 16                      // calls, P-44
-	DefaultQueueReservation            = 30 * time.Second
-	DefaultQueueConcurrency            = 1                       // calls, Q-32
-	DefaultQueueKeepAfter              = 1000 * time.Millisecond
-	DefaultQueueTimeoutGrace           = 5000 * time.Millisecond
-	DefaultQueueRenewMax               = 10 * time.Second
-	DefaultQueueStallFactor            = 2                       // times the stall, Q-33
-	DefaultQueueRaisedReservationMax   = 3600 * time.Second
-	DefaultQueueStuckLogInterval       = 60 * time.Second
-	DefaultQueueLogInterval            = 10 * time.Second
-	DefaultStreamConsumerCheckInterval = 30 * time.Second        // PL-09
-	DefaultQueueFetchPause             = 5 * time.Second         // T-46
-	DefaultQueueStepPause              = 5 * time.Second
-	DefaultQueueWaitJoinMax            = 3600 * time.Second
-	DefaultQueueFailureJoinMax         = 30 * time.Second
-	DefaultFlowStepAttempts            = 3                       // attempts, Q-171
-	DefaultFlowReactionPause           = 50 * time.Millisecond
-	DefaultFlowPatience                = 4 * time.Second
-	DefaultFlowPromptTime              = 250 * time.Millisecond
-	DefaultFlowResultGap               = 1 * time.Millisecond
+	DefaultReconcileJitter             = 0.2 // part
+	DefaultOutageLogAfter              = 10 * time.Second
+	DefaultOutageLogInterval           = 60 * time.Second
+	DefaultRPCConcurrency              = 16 // calls
+	DefaultQueueReservation            = 30 * time.Second
+	DefaultQueueConcurrency            = 1 // calls
+	DefaultQueueKeepAfter              = 1000 * time.Millisecond
+	DefaultQueueTimeoutGrace           = 5000 * time.Millisecond
+	DefaultQueueRenewMax               = 10 * time.Second
+	DefaultQueueStallFactor            = 2 // times the stall
+	DefaultQueueRaisedReservationMax   = 3600 * time.Second
+	DefaultQueueStuckLogInterval       = 60 * time.Second
+	DefaultQueueLogInterval            = 10 * time.Second
+	DefaultStreamConsumerCheckInterval = 30 * time.Second
+	DefaultQueueFetchPause             = 5 * time.Second
+	DefaultQueueStepPause              = 5 * time.Second
+	DefaultQueueWaitJoinMax            = 3600 * time.Second
+	DefaultQueueFailureJoinMax         = 30 * time.Second
+	DefaultFlowStepAttempts            = 3 // attempts
+	DefaultFlowReactionPause           = 50 * time.Millisecond
+	DefaultFlowPatience                = 4 * time.Second
+	DefaultFlowPromptTime              = 250 * time.Millisecond
+	DefaultFlowResultGap               = 1 * time.Millisecond
 	DefaultFlowSwallowedErrorsMax      = bounds.QueueStepsMax
-	DefaultFlowTestTimeout             = 30 * time.Second
-	DefaultFlowTestPoll                = 10 * time.Millisecond
-	DefaultFlowTestSkipMin             = 250 * time.Millisecond
-	DefaultQueueKeyedResend            = 10 * time.Second
+	DefaultFlowTestTimeout             = 30 * time.Second
+	DefaultFlowTestPoll                = 10 * time.Millisecond
+	DefaultFlowTestSkipMin             = 250 * time.Millisecond
+	DefaultQueueKeyedResend            = 10 * time.Second
 	DefaultResultKeep                  = 86400 * time.Second
-	DefaultRedialFraction              = 4                      // parts of the time left, K-39
-	DefaultRedialMin                   = 100 * time.Millisecond // K-39
-	DefaultObserverPage                = 500                    // items, OB-12
+	DefaultRedialFraction              = 4 // parts of the time left
+	DefaultRedialMin                   = 100 * time.Millisecond
+	DefaultObserverPage                = 500 // items
 )
 
-// Delays between attempts (sdk.yaml).
+// Delays between attempts.
 var (
 	DefaultReconnectBackoff = sdk.Backoff{
 		Cap:    5000 * time.Millisecond,
@@ -115,14 +115,14 @@ var (
 	}
 )
 
-// How often something is tried, and when the delays begin anew (sdk.yaml).
+// Limits of attempts, and the times after which a backoff starts over.
 const (
 	DefaultReconnectBackoffReset = 30000 * time.Millisecond
 	DefaultRetryAttempts         = 3
 	DefaultGapBackoffReset       = 60000 * time.Millisecond
 )
 
-// Environment variables of the command line. The SDK does not look at them by itself.
+// Environment variables of the command line. The SDK does not read them.
 const (
 	EnvToken         = "FITZ_TOKEN"       // the JWT to authenticate with
 	EnvAuthorityFile = "FITZ_CA_FILE"     // CA certificates in PEM to trust instead of the system's

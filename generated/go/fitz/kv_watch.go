@@ -32,7 +32,7 @@ type KVChange struct {
 }
 
 // WatchPrefix yields the keys of a route that have a prefix: first all of them, then after a commit those that differ,
-// in the order of keys. Commits that follow each other closely may come as one. It goes on over reconnects and
+// in the order of keys. Commits that follow each other closely may come as one. It continues across reconnects and
 // restarts, and ends only with an error, which is yielded once.
 //
 // It keeps the prefix in memory, at most obs_view_items_max keys, and receives only the keys that have changed. It reads

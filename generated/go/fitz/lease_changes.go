@@ -51,9 +51,8 @@ func (o *InventoryObserver) reset(missed uint64) (change InventoryChange, place 
 }
 
 // Changes yields what changes, beginning with a reset to the current inventory as soon as there is one. Every loop gets
-// every change; one that falls behind by more than ChangeBuffer loses what it has not read and gets a reset instead.
-// The loop ends when the observer is closed; an error is yielded once, last: that of ctx, or the reason for which the
-// observer has ended by itself.
+// every change; a loop with more than ChangeBuffer unread changes loses them and gets a reset instead. The loop ends
+// when the observer is closed; an error is yielded once, last: that of ctx, or the error that has stopped the observer.
 func (o *InventoryObserver) Changes(ctx context.Context) iter.Seq2[InventoryChange, error] {
 	return func(yield func(InventoryChange, error) bool) {
 		change, place := o.reset(0)

@@ -44,18 +44,19 @@ type leaseKey struct{ route, owner string }
 // AcquireOptions says how to acquire. Nil and zero fields mean the defaults.
 type AcquireOptions struct {
 	OwnerID string // logical owner; the default is that of the client
-	// how long to wait in line when another owner holds, in whole seconds; the default is DefaultAcquireWait
+	// Wait is how long to wait while another owner holds the lease, in whole seconds. The default is
+	// DefaultAcquireWait.
 	Wait        time.Duration
 	ManualRenew bool // do not renew: the lease ends with its ttl unless Extend is called
 }
 
-// Acquire takes the lease of a concrete route, and waits in line while another owner holds it. The ttl is the life of
-// the lease when it is not renewed, in whole seconds. When ctx ends its error is returned at once, and no lease is left
-// behind.
+// Acquire takes the lease of a concrete route, and waits in a queue while another owner holds it. The ttl is the life
+// of the lease when it is not renewed, in whole seconds. When ctx ends its error is returned at once, and no lease
+// stays held.
 //
 // Within one client a route can be held once by an owner. A second Acquire of it waits until the first lease is
-// released or lost (L-99). A wait above lease_wait_secs_max is served by asking again, which keeps the place in
-// the wait queue (L-101).
+// released or lost. A wait above lease_wait_secs_max is served by asking again, which keeps the position in the wait
+// queue.
 func (l *LeaseClient) Acquire(ctx context.Context, route string, ttl time.Duration, o *AcquireOptions) (*Lease, error) {
 	return l.acquire(ctx, route, ttl, o.complete().Wait, o)
 }
@@ -80,11 +81,11 @@ func (l *LeaseClient) TryAcquire(
 
 // Run acquires the lease, calls fn with a context that ends when the lease does, and releases the lease when fn has
 // returned. It returns the error of fn, unless that only says that the context has ended because the lease was lost;
-// then, and when fn has none, it returns *LeaseLost if the lease was lost (L-105, L-106).
+// then, and when fn has none, it returns *LeaseLost if the lease was lost.
 //
 // Client.Drain and Client.Close cancel fn with that loss, and keep renewing until it has returned or their time is up.
-// From then on, Run fails with conn.closed and does not call fn. When the broker stops in order, the client cancels fn
-// too, and keeps its session until fn has returned (L-109).
+// From then on, Run fails with conn.closed and does not call fn. When the broker shuts down gracefully, the client
+// cancels fn too, and keeps its session until fn has returned.
 func (l *LeaseClient) Run(
 	ctx context.Context, route string, ttl time.Duration, o *AcquireOptions, fn func(context.Context, *Lease) error,
 ) error {
@@ -230,7 +231,7 @@ type acquire struct {
 }
 
 // run asks until there is a lease or a refusal. A wait that is longer than one request may ask for is served by asking
-// again, which keeps the place in the wait queue (L-101).
+// again, which keeps the position in the wait queue (L-101).
 func (a *acquire) run(ctx context.Context) (*Lease, error) {
 	c := a.engine
 	left := a.wait // in whole seconds

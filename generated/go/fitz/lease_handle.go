@@ -16,8 +16,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// Lease is a lease that is held. It comes only from an acquire (L-94) and renews itself until it is released or lost.
-// All methods may be called from any goroutine, and look at the clock before they answer (L-104).
+// Lease is a lease that is held. It comes only from an acquire, and renews itself until it is released or lost. All
+// methods may be called from any goroutine, and check the expiry before they answer.
 type Lease struct{ *held }
 
 // held is a lease without the handle, which the program may lose sight of.
@@ -256,8 +256,8 @@ func (x *Lease) Route() string { return x.key.route }
 // OwnerID returns the logical owner.
 func (x *Lease) OwnerID() string { return x.key.owner }
 
-// FencingToken returns a number that grows with every grant of the route, also across broker restarts. A resource
-// that refuses smaller ones than it has seen is safe from holders that do not know yet that they lost the lease.
+// FencingToken returns a number that grows each time the route is acquired, also across broker restarts. A resource
+// that rejects smaller tokens than it has seen is safe from holders that do not know yet that they lost the lease.
 func (x *Lease) FencingToken() uint64 {
 	x.look()
 	x.mu.Lock()
@@ -274,10 +274,10 @@ func (x *Lease) Deadline() time.Time { return x.wallDeadline() }
 
 // Done returns a channel that is closed when the lease is released or lost. It is closed before the broker can give the
 // lease to somebody else because the ttl is over or because it has heard nothing of the session for too long, and never
-// waits for the network (L-95, L-96).
+// waits for the network.
 //
-// Release the lease when its work has stopped, also after a loss. If the broker stops in order, the client closes the
-// channel and keeps the lease until then, at most for the close timeout (L-109).
+// Release the lease when its work has stopped, also after a loss. If the broker shuts down gracefully, the client
+// closes the channel and keeps the lease until it is released, at most for the close timeout.
 func (x *Lease) Done() <-chan struct{} {
 	if !x.watched.Swap(true) {
 		x.engine.holders().partWatched(&x.tenure, x.Route())
@@ -321,7 +321,7 @@ func (x *Lease) Extend(ctx context.Context, ttl time.Duration) (err error) {
 }
 
 // Release ends the lease. It has ended here at once, and Release waits for the answer of the broker; when ctx ends
-// first, its error is returned and the release goes on. A lease that is released or lost already needs nothing (L-107).
+// first, its error is returned and the release continues. It does nothing if the lease is already released or lost.
 func (x *Lease) Release(ctx context.Context) (err error) {
 	ctx, done := x.engine.begin(ctx, &sdk.LeaseReleaseOperation, x.Route())
 	defer func() { done(err) }()

@@ -10,9 +10,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
-// Selector is a pattern of routes that was checked once, with everything that the broker reads out of it (routes.md).
-// Calls that take the text of a selector take its String. The zero Selector matches nothing. Selectors are compared by
-// their String, not with ==.
+// Selector is a pattern of routes that has been parsed and validated as the broker does it. Calls that take the text of
+// a selector take its String. The zero Selector matches nothing. Selectors are compared by their String, not with ==.
 type Selector struct{ parsed pattern.Selector }
 
 // ParseSelector reads a selector such as lease://acme/renderers/*. Its scheme says which routes it is about:
@@ -24,7 +23,7 @@ type Selector struct{ parsed pattern.Selector }
 //   - stream: routes of 3 segments
 //   - schedule: routes of 4 segments
 //
-// The error is config.invalid; its message begins with the reason word of routes.md section 3.
+// The error is config.invalid; its message begins with a word that names the reason.
 func ParseSelector(text string) (Selector, error) {
 	scheme, _, _ := strings.Cut(text, "://")
 	grammar := route.ByScheme[scheme]
@@ -38,7 +37,7 @@ func ParseSelector(text string) (Selector, error) {
 	return Selector{parsed}, nil
 }
 
-// String returns the text that was parsed. It is the identity of a subscription and never rewritten.
+// String returns the text that was parsed. It is the identity of a subscription and never rewritten.
 func (s Selector) String() string { return s.parsed.Text() }
 
 // MarshalText implements encoding.TextMarshaler: a selector is stored as its text.
@@ -57,8 +56,8 @@ func (s *Selector) UnmarshalText(text []byte) error {
 	return err
 }
 
-// Matches reports whether a concrete route is one of those that the selector selects. A text that is no route of
-// its scheme is not.
+// Matches reports whether a concrete route is one of those that the selector selects. It is false for a string that is
+// no route of the selector's scheme.
 func (s Selector) Matches(text string) bool {
 	grammar := route.ByScheme[s.parsed.Scheme()]
 	if grammar == nil {
@@ -68,6 +67,6 @@ func (s Selector) Matches(text string) bool {
 	return err == nil && s.parsed.Matches(r)
 }
 
-// Contains reports whether every route that other can match is matched by s: a permission for s allows other (R-30 to
-// A view of s can answer what other asks.
+// Contains reports whether every route that other can match is matched by s: a permission for s allows other. A view of
+// s can answer what other asks.
 func (s Selector) Contains(other Selector) bool { return s.parsed.Contains(other.parsed) }

@@ -13,7 +13,7 @@ import (
 )
 
 // Subscription is a raw subscription: it yields everything that happens, and ends with *SubscriptionLost when something
-// may have been missed. It is not restored (L-75). All methods may be called from any goroutine.
+// may have been missed. It is not restored. All methods may be called from any goroutine.
 type Subscription[T any] struct {
 	selector string
 	leave    func()
@@ -65,7 +65,7 @@ func (s *Subscription[T]) Selector() string { return s.selector }
 // LeaseChange is one change of what is held: a route was granted or became free.
 type LeaseChange struct {
 	Route    string
-	Revision uint64      // of the family since this change; the order of changes within one broker lifetime (LI-02)
+	Revision uint64      // the tenant's revision after this change, which orders changes until the broker restarts
 	Held     *LeaseEntry // who holds it now; nil when it is free
 }
 

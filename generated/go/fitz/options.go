@@ -74,14 +74,14 @@ type StreamConsumeOptions struct {
 	// Begin with the first record that was stored at or after this time, instead of start. It is truncated to
 	// milliseconds. The default is unset.
 	Since time.Time
-	// Only records whose discriminator is one of these make a job. It holds at most 256 items
-	// (stream_filter_values_max). The default is empty.
+	// Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+	// default is empty.
 	Types []string
-	// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
-	// The default is empty.
+	// Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
+	// default is empty.
 	ExceptTypes []string
-	// Only records whose discriminator starts with this make a job. The limit is 512 bytes
-	// (stream_discriminator_bytes_max). The default is empty.
+	// Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max). The
+	// default is empty.
 	TypePrefix string
 	// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
 	// (stream_consumer_window_max). The default is 10000, and zero selects it.
@@ -448,7 +448,7 @@ type SetOptions struct {
 	// zero also selects, is forever.
 	TTL time.Duration
 	// The version that the key must have, or 0 if it must be absent. Otherwise nothing is written, and the error is
-	// kv.version_conflict. The default is no condition.
+	// kv.version_conflict. The default is no condition. Nil selects it.
 	IfVersion *uint64
 	// Reports success before the fsync. A crash may then lose the writes of the last storage_flush_ms, each as a whole.
 	// The default is false.
@@ -497,7 +497,7 @@ func (o *ScanOptions) complete() (all ScanOptions, _ error) {
 type HoldOptions struct {
 	// How long to wait for the key to be absent, before failing with kv.key_exists. Zero tries once. If the client is
 	// disconnected when a wait above zero is over, the error is request.timeout. The default is to wait until the call
-	// is cancelled.
+	// is cancelled. Nil selects it.
 	Wait *time.Duration
 }
 
@@ -517,7 +517,7 @@ type CommitPutOptions struct {
 	// zero also selects, is forever.
 	TTL time.Duration
 	// The version that the key must have, or 0 if it must be absent. Otherwise nothing is written, and the error is
-	// kv.version_conflict. The default is no condition.
+	// kv.version_conflict. The default is no condition. Nil selects it.
 	IfVersion *uint64
 }
 
@@ -551,7 +551,7 @@ func (o *CommitInsertOptions) complete() (all CommitInsertOptions, _ error) {
 // Nil selects all defaults, and a field's zero value selects its default.
 type CommitDeleteOptions struct {
 	// The version that the key must have, or 0 if it must be absent. Otherwise nothing is written, and the error is
-	// kv.version_conflict. The default is no condition.
+	// kv.version_conflict. The default is no condition. Nil selects it.
 	IfVersion *uint64
 }
 
@@ -576,6 +576,7 @@ func (o *CommitIncrementOptions) complete() (all CommitIncrementOptions, _ error
 //
 // Nil selects all defaults, and a field's zero value selects its default.
 type CommitAppendOptions struct {
-	// The offset that the record must get, counting the commit's earlier parts. The default is no condition.
+	// The offset that the record must get, counting the commit's earlier parts. The default is no condition. Nil
+	// selects it.
 	ExpectedOffset *uint64
 }

@@ -40,7 +40,8 @@ func Wait[T any](ctx context.Context, flow *Flow, name string, timeout time.Dura
 }
 
 // Wait is the function Wait without a value. After Send with that name, it waits until all those children have
-// completed. If one of them dies or is cancelled, this job becomes a dead letter, unless they have AllowFailure.
+// completed. If one of them becomes a dead letter or is cancelled, this job becomes a dead letter, unless they have
+// AllowFailure.
 func (f *Flow) Wait(ctx context.Context, name string, timeout time.Duration) (*FlowSignal[struct{}], error) {
 	return Wait[struct{}](ctx, f, name, timeout)
 }

@@ -99,8 +99,8 @@ func (m *QueueMessage) Extend(ctx context.Context, reservation time.Duration) er
 	return d.session.engine.askVia(ctx, d.session, op, d.route, extend, &wire.QueueExtendReply{})
 }
 
-// Complete removes the message for good, and sends the result of SetResult. After Receive, it fails with handle.stale
-// in a later session.
+// Complete removes the message permanently, and sends the result of SetResult. After Receive, it fails with
+// handle.stale in a later session.
 //
 // In a handler it confirms that the work is finished, and replaces the handler's result. It works even if the handler
 // is cancelled or overdue, and then waits for the broker at most for the request timeout.

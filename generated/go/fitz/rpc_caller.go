@@ -84,8 +84,8 @@ func (r *RPCClient) Call(ctx context.Context, route string, body []byte, o *Call
 // Stream is Call with the frames as they come; an error comes once and last. Every loop over the result is one call,
 // and leaving the loop cancels it.
 //
-// Nothing slows the worker down. A loop that falls far behind fails with request.overload, and the broker fails
-// a call whose connection is too slow for the frames (P-19).
+// Nothing slows the worker down. A loop that cannot keep up fails with request.overload, and the broker fails a call
+// whose connection is too slow for the frames.
 func (r *RPCClient) Stream(ctx context.Context, route string, body []byte, o *CallOptions) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		if err := r.run(ctx, route, body, o, false, func(frame []byte) bool { return yield(frame, nil) }); err != nil {

@@ -299,8 +299,8 @@ func (w *RPCWorker) leave() *enlistment {
 	return w.latest
 }
 
-// Drain ends the worker in order: it gets no new calls, and those that it has are finished. When ctx ends first its
-// error is returned, and the handlers go on until Close.
+// Drain stops the worker gracefully: it gets no new calls, and those that it has are finished. When ctx ends first its
+// error is returned, and the handlers continue until Close.
 func (w *RPCWorker) Drain(ctx context.Context) error {
 	w.leave()
 	select {
@@ -476,8 +476,8 @@ func (r *RPCRequest) finish(frames ...[]byte) {
 	delete(s.rpc().invocations, r.id)
 }
 
-// Send sends a frame of the answer ahead of the result. It waits while the broker is far behind, but never for the
-// caller (P-19). The body is copied. Once the context of the handler has ended, Send returns the error of that.
+// Send sends a frame of the answer ahead of the result. It waits while the broker cannot keep up, but never for the
+// caller. The body is copied. Once the context of the handler has ended, Send returns the error of that.
 //
 // A body above 64 KiB is the exception: Send returns when the caller has read it.
 func (r *RPCRequest) Send(body []byte) error {

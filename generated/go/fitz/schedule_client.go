@@ -15,7 +15,7 @@ import (
 type ScheduleClient struct{ baseService }
 
 // Subscribe returns the occurrences whose routes match a selector such as schedule://acme/**, with the payload as the
-// body. The subscription is restored and has gaps, like one to notices; an occurrence in a gap does not come again.
+// body. The subscription is restored and has gaps, like one to notices; an occurrence in a gap is not redelivered.
 func (s *ScheduleClient) Subscribe(
 	ctx context.Context, selector string, o *SubscribeOptions,
 ) (*NoticeSubscription, error) {

@@ -134,9 +134,9 @@ func (c *Client) drainHolders(ctx context.Context) {
 	}
 }
 
-// Close releases the client's leases, held keys and reserved messages, flushes its outboxes if it is connected, ends its
-// subscriptions and its session, and waits for its goroutines, all within the close timeout. It is idempotent; running
-// calls fail with conn.closed.
+// Close releases the client's leases, held keys and reserved messages, sends the messages in its outboxes if it is
+// connected, ends its subscriptions and its session, and waits for its goroutines, all within the close timeout. It is
+// idempotent; running calls fail with conn.closed.
 //
 // If outboxes have abandoned messages, at this close or after a permanent error, the first Close fails with
 // outbox.abandoned and their count. It leaves out those that Outbox.Drain has counted. So a program with an outbox checks

@@ -5,7 +5,7 @@ package sdk
 
 import "github.com/fitzwire/fitz/generated/go/wire"
 
-// Codes of refusals.
+// Codes of errors that the broker returns.
 const (
 	CodeKVTransactionNotFound              = "kv.transaction_not_found"              // the transaction is unknown, finished, timed out or another session's
 	CodeKVInvalidMode                      = "kv.invalid_mode"                       // mode or persistence byte not 0 or 1
@@ -132,7 +132,7 @@ const (
 	CodeAttachmentUnsupported              = "attachment.unsupported"                // the body is larger than one record, and this client cannot fetch it
 )
 
-// Codes of conditions that the SDK finds by itself.
+// Codes of errors that the SDK detects.
 const (
 	CodeConfigInvalid     = "config.invalid"     // invalid URL, option, route or selector; nothing was sent
 	CodeConnLost          = "conn.lost"          // the connection was lost; the outcome is rejected if the request was not sent

@@ -1,5 +1,6 @@
 // Command api prints the API of the generated package, the typed handles, the adapters, the test kit and the embedded
-// broker, in the form of internal/dev/cmd/sdkparity. It runs in the folder above its own.
+// broker, in the form of internal/dev/cmd/sdkparity. It runs in the folder above its own. It fails if their
+// documentation cites a rule of the specification.
 package main
 
 import (
@@ -36,6 +37,9 @@ func run() error {
 	if err != nil {
 		return err
 	}
+	if err := checkDocumentation(".", sdk.Path()); err != nil {
+		return err
+	}
 	declarations(sdk, func(kind, name, detail string) { fmt.Printf("%s\t%s\t%s\n", kind, name, detail) })
 	for _, other := range []string{folder + "/typed", folder + "quic", "../../fitztest", "../../broker/embedded"} {
 		if err := printOther(".", other); err != nil {
@@ -65,7 +69,7 @@ func printOther(module, name string) error {
 		return err
 	}
 	declarations(p, func(_, name, detail string) { fmt.Printf("other\t%s.%s\t%s\n", p.Name(), name, detail) })
-	return nil
+	return checkDocumentation(module, p.Path())
 }
 
 func goTool(args ...string) (string, error) {

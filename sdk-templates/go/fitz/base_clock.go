@@ -32,8 +32,8 @@ func stopTimer(t Timer) {
 	}
 }
 
-// WallClock is a Clock that also has a time of day, which may jump. It is for people: no deadline depends on it (L-14,
-// OB-46). An outbox checks a message's RunAt against it.
+// WallClock is a Clock that also has a time of day, which may jump. No deadline depends on that time. An outbox checks
+// a message's RunAt against it.
 type WallClock interface {
 	Clock
 	Wall() time.Time

@@ -11,18 +11,17 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// Code is the name of an error: of a refusal by the broker or of a condition that the SDK finds by itself (errors.md
-// sections 3 and 4). A refusal without a code has the name of its domain alone (E-05), an unknown code its number
-// (E-04).
+// Code names an error, which the broker has returned or the SDK has detected. If the broker sends no code, it is the
+// name of the domain. If the SDK does not know the code, it is its number.
 type Code string
 
-// Retry says when a failed operation may be tried again (errors.md section 2).
+// Retry says when a failed operation may be retried.
 type Retry string
 
-// Outcome says what a failed operation did (errors.md section 2).
+// Outcome says what a failed operation did.
 type Outcome string
 
-// Class is the kind of an error, the same in every SDK (errors.yaml): what other languages have as a type.
+// Class is the kind of an error, which is the same in every SDK. Other languages use it as the error's type.
 type Class string
 
 // ClassOf returns the class of an error of this package, ClassServerError for a code that the SDK does not know, and
@@ -49,10 +48,10 @@ func (s sentinel) Error() string { return string(s) }
 
 func (s sentinel) meaning() *Error { return local(Code(s), "", nil) }
 
-// Error is a refusal by the broker, or a condition that the SDK found by itself.
+// Error is an error response of the broker, or a failure that the SDK has detected.
 type Error struct {
 	Code    Code
-	Number  uint32 // of a refusal by the broker with a code, else 0
+	Number  uint32 // the broker's numeric code, or 0 if it sent none
 	Retry   Retry
 	Outcome Outcome
 	Op      string // operation, for example lease.acquire
@@ -90,7 +89,7 @@ func (e *Error) Is(target error) bool { return target == sentinel(e.Code) }
 // Class returns the class of the error. ClassOf does the same for any error.
 func (e *Error) Class() Class { return ClassOf(e) }
 
-// FromBroker reports whether the broker refused; otherwise the SDK found the error by itself.
+// FromBroker reports whether the broker returned the error. Otherwise the SDK detected it.
 func (e *Error) FromBroker() bool { return e.fromBroker }
 
 // Part returns the index, from 0, of the part for which a commit has failed. It returns false for any other error.

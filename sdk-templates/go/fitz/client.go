@@ -34,13 +34,14 @@ type Client struct {
 // has a path or the port 4190, and TLS if a TLS option is given. pipe://NAME is a named pipe, on Windows.
 //
 // For a cluster, give a name that resolves to all nodes, or several urls with commas between them: the client tries
-// every address. fitzs://sha256:HEX@host:port trusts the broker whose public key has that hash, in place of a CA.
+// every address. fitzs://sha256:HEX@host:port trusts the broker whose public key has that hash, instead of a CA.
 //
-// One attempt is made, so that a mistake shows at once; WithWaitForBroker makes more. Afterwards the client connects
-// again without end, and logs a rejected token or a long outage; see WithToken for the one exception. Connect fails with
-// config.invalid for a bad url, option or file, auth.rejected when the broker refuses the token, conn.unsupported when
-// the broker lacks a capability that this SDK requires, and conn.refused when there is no session: a listener with TLS,
-// no broker behind a proxy, another service at this port, a broker that is older than this SDK.
+// One attempt is made, so that a wrong setting shows at once; WithWaitForBroker makes more. Afterwards the client
+// reconnects indefinitely, and logs a rejected token or a long outage; see WithToken for the one exception. Connect
+// fails with config.invalid for a bad url, option or file, auth.rejected when the broker rejects the token,
+// conn.unsupported when the broker lacks a capability that this SDK requires, and conn.refused when there is no
+// session: a listener with TLS, no broker behind a proxy, another service at this port, a broker that is older than
+// this SDK.
 func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 	o, err := newOptions(opts)
 	at, bad := resolveAddresses(url, o.tls != tlsOptions{})
@@ -104,7 +105,7 @@ func (c *Client) Status() ConnStatus {
 }
 
 // StatusChanges yields the current state and then every change, until ctx ends or the client is closed. A reader that
-// falls behind misses the oldest changes and sees how many.
+// is too slow misses the oldest changes and sees how many.
 func (c *Client) StatusChanges(ctx context.Context) iter.Seq[ConnStatus] {
 	return c.status.follow(ctx, func(now *ConnStatus, missed uint64) bool {
 		now.Missed = missed

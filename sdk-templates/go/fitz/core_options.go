@@ -28,7 +28,7 @@ type Option func(*options)
 // timeout. If either is set, such calls fail at once with request.overload.
 type Limits struct {
 	ConnectTimeout time.Duration // one attempt to connect
-	RequestTimeout time.Duration // one request, time to wait in line for a lease not counted
+	RequestTimeout time.Duration // limits one request, apart from its time in a lease's wait queue
 	CloseTimeout   time.Duration // Client.Close, the release of its leases included
 	InFlight       int           // requests that are sent and not answered
 	Queue          int           // requests that wait to be sent, and calls that wait for one lease
@@ -69,16 +69,16 @@ type options struct {
 	strictQueue bool // the program has limited the queue of requests, so no call waits beyond it
 }
 
-// WithWaitForBroker makes Connect go on trying until its context ends, for programs that may start before their broker.
+// WithWaitForBroker makes Connect keep trying until its context ends, for programs that may start before their broker.
 // It still fails at once if the token of WithToken has expired.
 func WithWaitForBroker() Option { return func(o *options) { o.wait = true } }
 
 // WithToken sets the token of every session. Tokens are secret: they are in no error, log or status of the SDK. Send
 // them over TLS only, unless broker and client are on one machine.
 //
-// A session ends when its token expires, and this one cannot be renewed. The client then closes for good: RunUntilSignal
-// and QueueConsumer.Wait return auth.rejected, and calls fail with a conn.closed that wraps it. A program that outlives
-// its token needs WithTokenFile or WithTokenSource.
+// A session ends when its token expires, and this one cannot be renewed. The client then closes permanently:
+// RunUntilSignal and QueueConsumer.Wait return auth.rejected, and calls fail with a conn.closed that wraps it. A
+// program that outlives its token needs WithTokenFile or WithTokenSource.
 func WithToken(token string) Option {
 	return func(o *options) {
 		o.token, o.fixedToken = func(context.Context) (string, error) { return token, nil }, true
@@ -86,9 +86,9 @@ func WithToken(token string) Option {
 }
 
 // WithTokenSource sets where the token of each session comes from. It is asked before an attempt to connect, never
-// twice at a time, with a context that ends after the connect timeout. When it fails, or when the broker refuses the
-// token, the attempt has failed, and the next one comes with a growing delay. A token that the broker may accept later
-// is sent again without asking. It is also asked before the session's token expires, so that the session continues.
+// twice at a time, with a context that ends after the connect timeout. When it fails, or when the broker rejects the
+// token, the attempt fails and is retried with exponential backoff. A token that the broker may accept later is sent
+// again without asking. It is also asked before the session's token expires, so that the session continues.
 func WithTokenSource(source func(context.Context) (string, error)) Option {
 	return func(o *options) { o.token, o.fixedToken = source, false }
 }
@@ -165,9 +165,9 @@ func WithDialer(dial func(ctx context.Context, network, address string) (net.Con
 	return func(o *options) { o.dial, o.lookup = dial, nil }
 }
 
-// WithClock replaces the clock of everything that the client measures. Two times stay those of the machine: deadlines
-// of contexts that callers give, and what a function of WithDialer or WithTokenSource does by itself. A WallClock also
-// replaces the time of day.
+// WithClock replaces the clock of everything that the client measures. The deadlines of callers' contexts, and the
+// functions of WithDialer and WithTokenSource, still use the machine's clock. A WallClock also replaces the time of
+// day.
 func WithClock(clock Clock) Option {
 	return func(o *options) {
 		o.clock, o.wall = clock, time.Now

@@ -23,7 +23,7 @@ func (o *SubscribeOptions) check(op *sdk.Operation, selector string) (int, error
 	return options.Buffer, nil
 }
 
-// NoticeGap describes notices that a subscription has missed (N-14).
+// NoticeGap describes notices that a subscription has missed.
 type NoticeGap struct {
 	Reason SubscriptionLostReason
 	Lost   uint64 // how many, as far as known: what is published while there is no registration is not counted

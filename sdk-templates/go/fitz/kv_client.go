@@ -19,7 +19,7 @@ type KVClient struct {
 // KVTransaction is a transaction while its function runs. Its operations run one after the other.
 //
 // Put, Delete and DeleteRange return when the request is sent, so that many of them cost one round trip. When a write
-// fails, the operations behind it and the transaction fail with its error, and nothing is committed (K-32).
+// fails, the later operations and the transaction fail with its error, and nothing is committed.
 type KVTransaction struct {
 	t         *transaction
 	op, route string
@@ -172,7 +172,7 @@ func (tx *KVTransaction) newPut(
 	return put, nil
 }
 
-// Insert sets the value of a key that is absent. Otherwise it fails with kv.key_exists, and the transaction goes on.
+// Insert sets the value of a key that is absent. Otherwise it fails with kv.key_exists, and the transaction continues.
 func (tx *KVTransaction) Insert(ctx context.Context, key string, value []byte) error {
 	return tx.InsertWithTTL(ctx, key, value, 0)
 }
@@ -199,7 +199,7 @@ func (tx *KVTransaction) Delete(ctx context.Context, key string) error {
 	return in(tx.op, tx.route, tx.t.write(ctx, step{wire.TypeKVDelete, remove, &wire.KVDeleteReply{}}))
 }
 
-// DeleteRange removes the keys with start <= key < end. The broker refuses a start that is not below the end.
+// DeleteRange removes the keys with start <= key < end. The broker rejects a start that is not below the end.
 func (tx *KVTransaction) DeleteRange(ctx context.Context, start, end string) error {
 	remove := &wire.KVDeleteRangeRequest{Tx: tx.id, Route: tx.route, Start: []byte(start), End: []byte(end)}
 	return in(tx.op, tx.route, tx.t.write(ctx, step{wire.TypeKVDeleteRange, remove, &wire.KVDeleteRangeReply{}}))

@@ -7,7 +7,7 @@ import (
 )
 
 // Inventory is an immutable view of the leases that match a selector, in segment order. It is advisory and can be stale
-// at any time: ownership is decided only by acquire, extend and release (OB-70).
+// at any time: ownership is decided only by acquire, extend and release.
 type Inventory struct {
 	Version        uint64    // grows by 1 with every change of any lease
 	BrokerLifetime string    // of the broker process that was listed

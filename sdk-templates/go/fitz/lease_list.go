@@ -14,16 +14,16 @@ import (
 )
 
 // HolderIncarnation tells holders apart: it is equal for all leases of one live session and different for every other
-// one. It can be compared for equality and means nothing else (L-13).
+// one. It can be compared for equality and means nothing else.
 type HolderIncarnation string
 
-// LeaseEntry is one held lease in a listing, a change or an inventory. It is data: nothing leads from it to a Lease
-// (L-94).
+// LeaseEntry is one held lease in a listing, a change or an inventory. It only describes the lease, and cannot renew or
+// release it.
 type LeaseEntry struct {
 	Route             string
 	OwnerID           string // logical owner as its application named it
 	HolderIncarnation HolderIncarnation
-	AcquiredAt        time.Time     // wall clock of the broker at the grant
+	AcquiredAt        time.Time     // when the lease was acquired, by the broker's clock
 	Remaining         time.Duration // of the ttl when the broker sent it, or when the inventory was taken
 	Renewals          uint32
 	sdk.LeaseFields
@@ -46,8 +46,8 @@ func leaseEntry(item *wire.LeaseItem) (LeaseEntry, error) {
 	}, nil
 }
 
-// Cursor is where a listing goes on. It belongs to the session, the selector and the snapshot of its listing, and soon
-// ends.
+// Cursor is where a listing continues. It belongs to the session, the selector and the snapshot of its listing, and
+// soon expires.
 type Cursor struct{ at wire.LeaseCursor }
 
 // IsZero reports whether the cursor leads nowhere: there is no further page.
@@ -62,7 +62,7 @@ type Page[T any] struct {
 }
 
 // Pager is a listing that has not begun: every loop over Pages or All is a listing of its own, out of one snapshot. A
-// listing that fails ends with the error; it never starts again by itself (L-69).
+// listing that fails ends with the error; it is never restarted automatically.
 type Pager[T any] struct {
 	start Cursor
 	fetch func(ctx context.Context, after Cursor) (Page[T], error)
@@ -119,8 +119,8 @@ func (c Cursor) follows(next Cursor) error {
 	return nil
 }
 
-// List lists the leases that match a selector. Nothing is sent before the first loop; a selector or an option that
-// cannot be is yielded there as config.invalid.
+// List lists the leases that match a selector. Nothing is sent before the first loop; an invalid selector or option is
+// yielded there as config.invalid.
 func (l *LeaseClient) List(selector string, o *ListOptions) *Pager[LeaseEntry] {
 	return l.engine.list(anySession{l.engine}, selector, *cmp.Or(o, &ListOptions{}))
 }

@@ -54,13 +54,13 @@ type ObserverStatus struct {
 	DriftFound     uint64 // differences that a listing found and no change explained
 	Notifications  uint64 // changes that were received
 	Dropped        uint64 // changes that slow loops lost, and that the broker dropped
-	Missed         uint64 // changes that the reader of StatusChanges missed before this one, because it was behind
+	Missed         uint64 // changes that the reader of StatusChanges missed before this one, because it was too slow
 }
 
 // InventoryObserver keeps an inventory of the leases that match a selector: it subscribes, lists once, and applies
 // every change from then on. After every gap (a lost connection, a restart of the broker, a registration that the
-// broker has ended) the inventory is stale until a new listing is complete; nothing is replayed (OB-71 to OB-74). All
-// methods may be called from any goroutine.
+// broker has ended) the inventory is stale until a new listing is complete; nothing is replayed. All methods may be
+// called from any goroutine.
 type InventoryObserver struct {
 	engine   *engine
 	selector Selector
@@ -99,7 +99,7 @@ type pushed struct {
 var errTooLarge = local(sdk.CodeObsViewTooLarge, "more leases match than MaxItems", nil)
 
 // Observe starts an observer, which lives until Close. It waits for nothing: a bad selector or option is config.invalid
-// here, a selector that the broker refuses is reported by Ready.
+// here, a selector that the broker rejects is reported by Ready.
 func (l *LeaseClient) Observe(selector string, o *ObserveOptions) (*InventoryObserver, error) {
 	parsed, err := route.Lease.ParseSelector(selector)
 	options, bad := o.check()
@@ -431,7 +431,7 @@ func (o *InventoryObserver) finish(reason error) {
 func (o *InventoryObserver) Selector() Selector { return o.selector }
 
 // Ready waits for the first complete inventory. It fails with the reason for which the observer has ended; when ctx
-// ends, the observer goes on.
+// ends, the observer continues.
 func (o *InventoryObserver) Ready(ctx context.Context) error { return o.await(ctx, 1) }
 
 // Refresh asks for a complete listing and waits until it has become the inventory.
@@ -501,7 +501,7 @@ func (o *InventoryObserver) Status() ObserverStatus {
 }
 
 // StatusChanges yields the current status and then every change of State and Reason, until ctx ends or the observer has
-// ended. A reader that falls behind misses the oldest changes and sees how many.
+// ended. A reader that is too slow misses the oldest changes and sees how many.
 func (o *InventoryObserver) StatusChanges(ctx context.Context) iter.Seq[ObserverStatus] {
 	return o.status.follow(ctx, func(now *ObserverStatus, missed uint64) bool {
 		now.Missed = missed

@@ -2,7 +2,7 @@
 
 package fitz
 
-// Codes of refusals.
+// Codes of errors that the broker returns.
 const (
 	CodeKVTransactionNotFound              Code = "kv.transaction_not_found"              // the transaction is unknown, finished, timed out or another session's
 	CodeKVInvalidMode                      Code = "kv.invalid_mode"                       // mode or persistence byte not 0 or 1
@@ -129,7 +129,7 @@ const (
 	CodeAttachmentUnsupported              Code = "attachment.unsupported"                // the body is larger than one record, and this client cannot fetch it
 )
 
-// Codes of conditions that the SDK finds by itself.
+// Codes of errors that the SDK detects.
 const (
 	CodeConfigInvalid     Code = "config.invalid"     // invalid URL, option, route or selector; nothing was sent
 	CodeConnLost          Code = "conn.lost"          // the connection was lost; the outcome is rejected if the request was not sent

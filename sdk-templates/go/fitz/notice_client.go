@@ -27,9 +27,9 @@ type NoticeClient struct {
 	deniedIn *session          // another session may have other permissions
 }
 
-// NoticeRefusal is publishes that the broker has refused.
+// NoticeRefusal describes notices that the broker has rejected.
 type NoticeRefusal struct {
-	Route string // empty when the broker has not named it, or when too many routes were refused (N-13)
+	Route string // empty when the broker has not named it, or when too many routes were rejected
 	Code  Code
 	Count uint64
 }
@@ -55,8 +55,8 @@ func (n *NoticeClient) receivers() receivers {
 	}
 }
 
-// Publish hands a notice to the session. It does not wait for the broker, unless that is far behind; Flush reports
-// whether it took the notice. The body is copied. Notices of one goroutine arrive in the order of its calls.
+// Publish hands a notice to the session. It does not wait for the broker, unless the broker cannot keep up; Flush
+// reports whether it took the notice. The body is copied. Notices of one goroutine arrive in the order of its calls.
 //
 // A rejected notice is logged. If the client lacks the permission, the next Publish to that route fails with
 // notice.unauthorized and sends nothing, unless a Flush has returned the rejection first.
@@ -109,9 +109,9 @@ func (n *NoticeClient) keepDenial(s *session, route string, denial *Error) {
 	}
 }
 
-// Flush waits until the broker has taken or refused every notice that was published before, and returns the refusals
-// since the last Flush of this client, whichever goroutine called that. It fails once with conn.lost when
-// a session has ended before that was known.
+// Flush waits until the broker has accepted or rejected every notice that was published before, and returns the
+// rejections since the last Flush of this client, whichever goroutine called that. It fails once with conn.lost when a
+// session has ended before that was known.
 func (n *NoticeClient) Flush(ctx context.Context) (refusals []NoticeRefusal, err error) {
 	c, op := n.engine, &sdk.Operation{Name: sdk.OpNoticeFlush, Domain: sdk.NoticePublishOperation.Domain}
 	ctx, done := c.begin(ctx, op, "")
@@ -183,8 +183,8 @@ func (n *NoticeClient) refused(s *session, value []byte) error {
 
 // Subscribe returns the notices whose routes match a pattern such as notice://acme/builds/**, from now on.
 //
-// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by itself.
-// Both leave a gap in the stream, as does what the broker drops because the connection is too slow.
+// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription is restored
+// automatically. Both leave a gap in the stream, as does what the broker drops because the connection is too slow.
 func (n *NoticeClient) Subscribe(
 	ctx context.Context, pattern string, o *SubscribeOptions,
 ) (*NoticeSubscription, error) {

@@ -262,8 +262,8 @@ func (k *QueueConsumer) Wait(ctx context.Context) error {
 	return in(sdk.OpQueueReceive, k.selector, err)
 }
 
-// Drain ends the consumer in order: it reserves nothing more, its handlers finish, and the broker confirms their
-// outcomes. It then returns like Wait. When ctx ends first, the handlers go on until Close.
+// Drain stops the consumer gracefully: it reserves nothing more, its handlers finish, and the broker confirms their
+// outcomes. It then returns like Wait. When ctx ends first, the handlers continue until Close.
 func (k *QueueConsumer) Drain(ctx context.Context) error {
 	k.stop(nil)
 	return k.Wait(ctx)

@@ -20,7 +20,7 @@ type StreamRecord struct {
 	Offset                  uint64  // in its log
 	AreaOffset, RealmOffset uint64  // among the logs of its area, and of its realm
 	GlobalOffset            *uint64 // among all logs; nil unless the realm of the selector is a wildcard
-	Position                uint64  // from which a read of the same selector goes on behind this record
+	Position                uint64  // where a read of the same selector continues after this record
 	Body, Metadata          []byte
 	CreatedAt               time.Time   // wall clock of the broker at the commit
 	Attachment              *Attachment // nil unless the record has one
@@ -128,8 +128,8 @@ type StreamReader struct {
 	removals removals
 }
 
-// Read returns a reader that ends behind the last record of the logs that match a selector such as
-// stream://acme/orders/*. Nothing is sent before its loop; a selector or an option that cannot be is yielded there as
+// Read returns a reader that ends after the last record of the logs that match a selector such as
+// stream://acme/orders/*. Nothing is sent before its loop; an invalid selector or option is yielded there as
 // config.invalid.
 func (s *StreamClient) Read(selector string, o *ReadOptions) *StreamReader {
 	options, bad := o.complete()
@@ -161,8 +161,8 @@ func (s *StreamClient) Follow(selector string, o *ReadOptions) *StreamReader {
 // DataID. It may be called from any goroutine.
 func (r *StreamReader) Cursor() string { return r.place.text(r.request.Selector) }
 
-// Position returns where the reader goes on: behind the last record that it has yielded, and behind what it has passed
-// over since. It stays valid as ReadOptions.From of the same selector for as long as DataID is the same. It may be
+// Position returns where the reader continues: after the last record that it has yielded, and after any that it has
+// skipped since. It stays valid as ReadOptions.From of the same selector for as long as DataID is the same. It may be
 // called from any goroutine.
 func (r *StreamReader) Position() uint64 { return r.place.current().Position }
 

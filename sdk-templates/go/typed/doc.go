@@ -1,4 +1,4 @@
-// Package typed sends and receives Go values in place of bytes. A handle binds a client and a route to a type:
+// Package typed sends and receives Go values instead of bytes. A handle binds a client and a route to a type:
 //
 //	orders := typed.NewQueue[Order](client, "queue://acme/shop/orders")
 //	id, err := orders.Send(ctx, Order{Item: "tea"}, nil)

@@ -72,7 +72,7 @@ func (s *Stream[T]) Follow(o *fitz.ReadOptions) *StreamReader[T] {
 }
 
 // Consume handles the records as jobs of a queue, as fitz.StreamClient.Consume does. A record that does not decode
-// fails as Handler describes, and holds up the records that are ordered behind it meanwhile.
+// fails as Handler describes, and meanwhile delays the records that are ordered after it.
 func (s *Stream[T]) Consume(
 	ctx context.Context, queue string, handler Handler[T], o *fitz.StreamConsumeOptions,
 ) (*fitz.QueueConsumer, error) {
