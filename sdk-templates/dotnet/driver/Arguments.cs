@@ -4,21 +4,21 @@ using System.Text.Json.Serialization;
 
 namespace Fitzwire.Driver;
 
-/// <summary>The arguments of all commands.</summary>
-internal sealed record Arguments
+/// <summary>The arguments of all commands, except those that only <see cref="OptionArguments"/> reads.</summary>
+internal sealed record Arguments : IJsonOnDeserialized
 {
-    private static readonly JsonSerializerOptions Json = new()
+    public static readonly JsonSerializerOptions Json = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
         NumberHandling = JsonNumberHandling.AllowReadingFromString,
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseLower) },
     };
 
     public string? Url { get; init; }
     public string? Mode { get; init; }
     public string Route { get; init; } = "";
     public string Selector { get; init; } = "";
-    public string? Cursor { get; init; }
     public string? CursorOf { get; init; }
     public string? Dir { get; init; }
     public string Bytes { get; init; } = "";
@@ -30,7 +30,6 @@ internal sealed record Arguments
     public string? ClientKey { get; init; }
     public string? OwnerId { get; init; }
     public string? ServiceName { get; init; }
-    public string? InDoubt { get; init; }
     public string? Token { get; init; }
     public string Key { get; init; } = "";
     public string Prefix { get; init; } = "";
@@ -38,14 +37,9 @@ internal sealed record Arguments
     public string End { get; init; } = "";
     public string Metadata { get; init; } = "";
     public string Type { get; init; } = "";
-    public string TypePrefix { get; init; } = "";
     public string Reason { get; init; } = "";
-    public bool Undecodable { get; init; }
-    public bool WholeQueue { get; init; }
     public string Text { get; init; } = "";
     public string Cron { get; init; } = "";
-    public string[] Types { get; init; } = [];
-    public string[] ExceptTypes { get; init; } = [];
     public Arguments[] Entries { get; init; } = [];
     public Arguments[] Parts { get; init; } = [];
     public Arguments? Fence { get; init; }
@@ -66,55 +60,36 @@ internal sealed record Arguments
     public bool ManualRenew { get; init; }
     public bool Heed { get; init; }
     public bool Paused { get; init; }
-    public bool IncludeRenewals { get; init; }
     public bool Crash { get; init; }
     public bool ReadOnly { get; init; }
     public bool Buffered { get; init; }
-    public bool NoEcho { get; init; }
     public bool Reverse { get; init; }
     public bool Jump { get; init; }
     public bool Events { get; init; }
     public bool Opentelemetry { get; init; }
     public bool Naive { get; init; }
-    public bool CompleteOnReturn { get; init; }
-    public bool StopWhenStuck { get; init; }
     public bool Stuck { get; init; }
     public bool Follow { get; init; }
     public bool Single { get; init; }
-    public bool FromEnd { get; init; }
-    public bool FailOnRemoved { get; init; }
-    public bool SkipRemoved { get; init; }
     public ulong Message { get; init; }
     public ulong Version { get; init; }
     public ulong FencingToken { get; init; }
     public ulong? IfVersion { get; init; }
     public ulong? ExpectedOffset { get; init; }
-    public ulong? DataId { get; init; }
     public uint MaxAttempts { get; init; }
-    public long? SinceMs { get; init; }
     public ulong Offset { get; init; }
-    public ulong From { get; init; }
     public ulong Seed { get; init; }
     public long Id { get; init; }
     public long Request { get; init; }
-    public int? Concurrency { get; init; }
-    public int? Prefetch { get; init; }
-    public int? Count { get; init; }
     public int? N { get; init; }
     public int? InFlight { get; init; }
     public JsonValue? Queue { get; init; } // a number for a client, and a route for a consumer
     public string[] Keys { get; init; } = [];
-    public string? Order { get; init; }
-    public uint Window { get; init; }
     public long Amount { get; init; }
     public int? StatusEvents { get; init; }
     public int? PageSize { get; init; }
-    public int? Buffer { get; init; }
-    public int? ChangeBuffer { get; init; }
-    public int? MaxItems { get; init; }
     public int? QueueBytes { get; init; }
     public int? MaxFrame { get; init; }
-    public double? ReconcileJitter { get; init; }
     public double? ConnectTimeoutMs { get; init; }
     public double? RequestTimeoutMs { get; init; }
     public double? CloseTimeoutMs { get; init; }
@@ -124,16 +99,11 @@ internal sealed record Arguments
     public double? ExpiresAfterMs { get; init; }
     public double? ReservationMs { get; init; }
     public double? WaitMs { get; init; }
-    public double? ExpectedTtlMs { get; init; }
-    public double? ReconcileMinMs { get; init; }
-    public double? ReconcileMaxMs { get; init; }
     public double? WallShiftMs { get; init; }
     public double? ToMs { get; init; }
     public Attachment? Attachment { get; init; }
     public string? Source { get; init; }
     public string? Level { get; init; }
-    public string? Full { get; init; }
-    public bool Attachments { get; init; }
     public bool Hold { get; init; }
     public bool Download { get; init; }
     public bool Discard { get; init; }
@@ -141,11 +111,18 @@ internal sealed record Arguments
     public ulong Number { get; init; }
     public int? BodyMax { get; init; }
     public int? Transfers { get; init; }
-    public int? MaxMessages { get; init; }
-    public int? MaxBytes { get; init; }
 
-    [JsonIgnore]
-    public DateTimeOffset? Since => SinceMs is { } ms ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
+    /// <summary>The arguments that have no property here. Each must be an option of some command.</summary>
+    [JsonExtensionData]
+    public Dictionary<string, JsonElement> Others { get; set; } = [];
+
+    public void OnDeserialized()
+    {
+        if (Others.Keys.Except(OptionArguments.Names).FirstOrDefault() is { } name)
+        {
+            throw new JsonException($"there is no such argument: {name}");
+        }
+    }
 
     /// <summary>Null and absent mean the same.</summary>
     public static Arguments Read(JsonObject? args)

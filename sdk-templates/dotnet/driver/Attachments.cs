@@ -91,19 +91,8 @@ internal static partial class Commands
 
     private static Level LevelOf(Call call) => Enum.Parse<Level>(call.Args.Level ?? "", ignoreCase: true);
 
-    private static void OpenOutbox(Call call)
-    {
-        Arguments args = call.Args;
-        var defaults = new OutboxOptions();
-        call.Keep(call.Client.Queue.Outbox(args.Route, new()
-        {
-            Full = args.Full is null ? defaults.Full : Enum.Parse<OutboxFull>(args.Full, ignoreCase: true),
-            InDoubt = args.InDoubt is { } way ? Enum.Parse<OutboxInDoubt>(way, ignoreCase: true) : defaults.InDoubt,
-            Level = args.Level is null ? defaults.Level : LevelOf(call),
-            MaxMessages = args.MaxMessages ?? defaults.MaxMessages,
-            MaxBytes = args.MaxBytes ?? defaults.MaxBytes,
-        }));
-    }
+    private static void OpenOutbox(Call call) =>
+        call.Keep(call.Client.Queue.Outbox(call.Args.Route, call.Options.ToOutboxOptions()));
 
     private static async Task<JsonObject?> PutInOutboxAsync(Call call)
     {

@@ -154,7 +154,8 @@ internal static partial class Commands
         ["sub.open"] = Done(async call =>
         {
             LeaseClient leases = call.Client.Lease;
-            Follow(call, await leases.SubscribeAsync(call.Args.Selector, Buffer(call), call.CancellationToken), Write);
+            SubscribeOptions options = call.Options.ToSubscribeOptions();
+            Follow(call, await leases.SubscribeAsync(call.Args.Selector, options, call.CancellationToken), Write);
         }),
         ["sub.read"] = async call => await call.Handle<Ahead>().ReadAsync(call, "items"),
         ["sub.close"] = Done(call => call.Handle<Ahead>().Close()),
@@ -220,15 +221,13 @@ internal static partial class Commands
         ["queue.complete"] = Done(call => Message(call).CompleteAsync(call.CancellationToken)),
         ["queue.set_result"] = Done(call => Message(call).SetResult(Body(call))),
         ["queue.progress"] = Done(call => Message(call).ProgressAsync(call.Args.Text, call.CancellationToken)),
-        ["queue.retry"] = Done(call => Message(call).RetryAsync(
-            call.Args.Reason,
-            new() { Delay = Arguments.Time(call.Args.DelayMs), Undecodable = call.Args.Undecodable },
-            call.CancellationToken)),
+        ["queue.retry"] = Done(call =>
+            Message(call).RetryAsync(call.Args.Reason, call.Options.ToRetryOptions(), call.CancellationToken)),
         ["queue.reject"] = Done(call => Message(call).RejectAsync(call.Args.Reason, call.CancellationToken)),
         ["queue.snooze"] = Done(call =>
             Message(call).SnoozeAsync(Arguments.Time(call.Args.DelayMs), call.CancellationToken)),
         ["queue.pause"] = Done(call => Message(call).PauseAsync(
-            Arguments.Time(call.Args.DelayMs), new() { WholeQueue = call.Args.WholeQueue }, call.CancellationToken)),
+            Arguments.Time(call.Args.DelayMs), call.Options.ToPauseOptions(), call.CancellationToken)),
         ["queue.step"] = StepAsync,
         ["queue.wait_step"] = WaitStepAsync,
         ["queue.sleep"] = SleepAsync,
@@ -537,16 +536,12 @@ internal static partial class Commands
 
     // Subscriptions and notices.
 
-    private static SubscribeOptions? Buffer(Call call) => call.Args switch
-    {
-        { Buffer: { } size } => new() { Buffer = size, NoEcho = call.Args.NoEcho },
-        { NoEcho: true } => new() { NoEcho = true },
-        _ => null,
-    };
-
     private static async Task SubscribeAsync(
-        Call call, Func<string, SubscribeOptions?, CancellationToken, Task<NoticeSubscription>> subscribe) =>
-        Follow(call, await subscribe(call.Args.Selector, Buffer(call), call.CancellationToken), Write);
+        Call call, Func<string, SubscribeOptions?, CancellationToken, Task<NoticeSubscription>> subscribe)
+    {
+        SubscribeOptions options = call.Options.ToSubscribeOptions();
+        Follow(call, await subscribe(call.Args.Selector, options, call.CancellationToken), Write);
+    }
 
     /// <summary>Keeps a subscription and reports its end.</summary>
     private static void Follow<T>(Call call, IAsyncEnumerable<T> subscription, Func<T, JsonObject> write) => Follow(
@@ -611,19 +606,8 @@ internal static partial class Commands
 
     private static void Observe(Call call)
     {
-        Arguments args = call.Args;
-        var defaults = new ObserveOptions();
-        InventoryObserver observer = call.Keep(call.Client.Lease.Observe(args.Selector, new()
-        {
-            ExpectedTtl = args.ExpectedTtlMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null,
-            ReconcileMin = Arguments.Time(args.ReconcileMinMs, defaults.ReconcileMin),
-            ReconcileMax = Arguments.Time(args.ReconcileMaxMs, defaults.ReconcileMax),
-            ReconcileJitter = args.ReconcileJitter ?? defaults.ReconcileJitter,
-            PageSize = args.PageSize ?? defaults.PageSize,
-            ChangeBuffer = args.ChangeBuffer ?? defaults.ChangeBuffer,
-            IncludeRenewals = args.IncludeRenewals,
-            MaxItems = args.MaxItems ?? defaults.MaxItems,
-        }));
+        InventoryObserver observer =
+            call.Keep(call.Client.Lease.Observe(call.Args.Selector, call.Options.ToObserveOptions()));
         (ObserverState, StaleReason?) last = (ObserverState.Starting, null);
         _ = ReportAsync(observer.StatusChangesAsync(), status =>
         {

@@ -13,21 +13,10 @@ internal sealed class Consuming
     public static async Task ConsumeAsync(Call call)
     {
         Consuming consuming = call.Keep(new Consuming()); // a handler may begin at once
-        var defaults = new ConsumeOptions();
-        var options = new ConsumeOptions
-        {
-            Concurrency = call.Args.Concurrency ?? defaults.Concurrency,
-            Reservation = Arguments.Time(call.Args.ReservationMs, defaults.Reservation),
-            Prefetch = call.Args.Prefetch ?? defaults.Prefetch,
-            Timeout = Arguments.Time(call.Args.TimeoutMs, defaults.Timeout),
-            Attachments = call.Args.Attachments,
-            CompleteOnReturn = call.Args.CompleteOnReturn,
-            StopWhenStuck = call.Args.StopWhenStuck,
-        };
         consuming.Consumer = await call.Client.Queue.ConsumeAsync(
             call.Args.Selector,
             (message, working) => consuming.HandleAsync(call, message, working),
-            options,
+            call.Options.ToConsumeOptions(),
             call.CancellationToken);
     }
 
@@ -35,26 +24,11 @@ internal sealed class Consuming
     {
         Arguments args = call.Args;
         Consuming consuming = call.Keep(new Consuming());
-        var defaults = new StreamConsumeOptions();
-        var options = new StreamConsumeOptions
-        {
-            Order = args.Order is null ? null : Enum.Parse<StreamConsumerOrder>(args.Order, ignoreCase: true),
-            Start = args.Start == "" ? null : Enum.Parse<StreamConsumerStart>(args.Start, ignoreCase: true),
-            Since = args.Since,
-            Types = args.Types,
-            ExceptTypes = args.ExceptTypes,
-            TypePrefix = args.TypePrefix,
-            Window = args.Window,
-            Concurrency = args.Concurrency ?? defaults.Concurrency,
-            Reservation = Arguments.Time(args.ReservationMs, defaults.Reservation),
-            Prefetch = args.Prefetch ?? defaults.Prefetch,
-            Timeout = Arguments.Time(args.TimeoutMs, defaults.Timeout),
-        };
         consuming.Consumer = await call.Client.Stream.ConsumeAsync(
             args.Selector,
             args.Queue?.GetValue<string>() ?? "",
             (message, working) => consuming.HandleAsync(call, message, working),
-            options,
+            call.Options.ToStreamConsumeOptions(),
             call.CancellationToken);
     }
 

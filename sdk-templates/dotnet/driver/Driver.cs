@@ -20,6 +20,8 @@ internal sealed class Call(Driver driver, Line line, CancellationToken cancellat
 
     public Arguments Args { get; } = Arguments.Read(line.Args);
 
+    public OptionArguments Options { get; } = new(line.Args);
+
     public CancellationToken CancellationToken => cancellationToken;
 
     /// <summary>The client that it is done to.</summary>

@@ -213,14 +213,7 @@ internal static partial class Commands
 
     private static async Task<JsonObject?> ReceiveAsync(Call call)
     {
-        var defaults = new ReceiveOptions();
-        var options = new ReceiveOptions
-        {
-            Count = call.Args.Count ?? defaults.Count,
-            Wait = Arguments.Time(call.Args.WaitMs),
-            Reservation = Arguments.Time(call.Args.ReservationMs, defaults.Reservation),
-            Attachments = call.Args.Attachments,
-        };
+        ReceiveOptions options = call.Options.ToReceiveOptions();
         IReadOnlyList<QueueMessage> messages =
             await call.Client.Queue.ReceiveAsync(call.Args.Selector, options, call.CancellationToken);
         return new() { ["items"] = new JsonArray([.. messages.Select(message => Keep(call, message))]) };
@@ -274,20 +267,7 @@ internal static partial class Commands
     private static void ReadRecords(Call call)
     {
         Arguments args = call.Args;
-        var options = new ReadOptions
-        {
-            Cursor = args.Cursor,
-            From = args.From,
-            FromEnd = args.FromEnd,
-            Since = args.Since,
-            DataId = args.DataId,
-            FailOnRemoved = args.FailOnRemoved,
-            SkipRemoved = args.SkipRemoved,
-            Types = args.Types,
-            ExceptTypes = args.ExceptTypes,
-            TypePrefix = args.TypePrefix,
-            PageSize = args.PageSize ?? 0,
-        };
+        ReadOptions options = call.Options.ToReadOptions();
         StreamClient streams = call.Client.Stream;
         FitzStreamReader reader =
             args.Follow ? streams.Follow(args.Selector, options) : streams.Read(args.Selector, options);

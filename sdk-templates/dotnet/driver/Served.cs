@@ -16,11 +16,10 @@ internal sealed class Served
     public static async Task ServeAsync(Call call)
     {
         var served = new Served();
-        var options = new ServeOptions { Attachments = call.Args.Attachments };
         served.Worker = await call.Handle<FitzClient>().Rpc.ServeAsync(
             call.Args.Selector,
             (request, working) => served.HandleAsync(call, request, working),
-            options with { Concurrency = call.Args.Concurrency ?? options.Concurrency },
+            call.Options.ToServeOptions(),
             call.CancellationToken);
         call.Keep(served);
     }

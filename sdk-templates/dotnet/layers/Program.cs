@@ -34,7 +34,8 @@ string[][] rows =
 ];
 
 // These generated files belong to no domain, and count as Base.
-string[] shared = ["Bounds", "Conventions", "Defaults", "Errors", "Names", "Registry", "Routes", "Session", "Telemetry"];
+string[] shared =
+    ["Bounds", "Conventions", "Defaults", "Errors", "Names", "Options", "Registry", "Routes", "Session", "Telemetry"];
 
 string root = Path.Combine(args.Single(), "src", "Fitzwire.Client");
 var language = new CSharpParseOptions(LanguageVersion.Latest, DocumentationMode.None);
@@ -82,6 +83,8 @@ IEnumerable<string> ProblemsOf(SyntaxTree file)
     }
     // The highest row may name everything. Generated methods are parts of the domains' classes, so in no single row.
     if (RowOf(layer) == rows.Length - 1 || layer == Domains) yield break;
+    // The generated options belong to the methods of all rows, and hold values of those rows.
+    if (IsGenerated(file) && StemOf(file) == "Options") yield break;
     SemanticModel model = compilation.GetSemanticModel(file);
     foreach (SyntaxNode node in file.GetRoot().DescendantNodes())
     {

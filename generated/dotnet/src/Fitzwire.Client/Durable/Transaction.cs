@@ -4,26 +4,6 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>How a commit is stored.</summary>
-public sealed record WriteOptions
-{
-    /// <summary>
-    /// False: the success follows the flush, and no crash takes the commit back. True: the success comes before the
-    /// flush, and a crash may take back the commits of the last <c>storage_flush_ms</c>, each as a whole.
-    /// </summary>
-    public bool Buffered { get; init; }
-
-    /// <summary>
-    /// An attachment for the key of a put or insert, or for the only record of an append. Any other write rejects it
-    /// with <c>config.invalid</c>.
-    /// </summary>
-    public Attachment? Attachment { get; init; }
-
-    /// <summary>Returns the error of a write that has no single item to give an attachment to.</summary>
-    internal static Task<T> Misplaced<T>(string operation, string route) => Task.FromException<T>(Failures.Named(
-        operation, route, Failures.Invalid("only a put, an insert or an append of one record takes an attachment")));
-}
-
 /// <summary>The transactions of a client, which a drain waits for.</summary>
 internal sealed class Transactions : Service
 {

@@ -74,4 +74,11 @@ internal static class Writing
 
     private static bool IsBusy(FitzException error) =>
         error.Code is ErrorCodes.KvBusy or ErrorCodes.StreamBusy or ErrorCodes.CommitBusy;
+
+    /// <summary>Returns a checked time to live in milliseconds, rounded up, or null for no expiry.</summary>
+    public static ulong? TtlMs(TimeSpan? ttl) => Conversions.UnlessZero((ulong)Units.CeilingMs(ttl ?? default));
+
+    /// <summary>Returns the error of a write that was given an attachment, but has no single item to take it.</summary>
+    public static Task<T> RejectAttachment<T>(string operation, string route) => Task.FromException<T>(Failures.Named(
+        operation, route, Failures.Invalid("only a put, an insert or an append of one record takes an attachment")));
 }

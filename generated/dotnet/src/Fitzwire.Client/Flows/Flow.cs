@@ -5,30 +5,6 @@ using Fitzwire.Typed;
 
 namespace Fitzwire;
 
-/// <summary>The options of a flow's step.</summary>
-public sealed record StepOptions
-{
-    /// <summary>
-    /// How often the function is tried, with exponential backoff. If they all fail and that error escapes the handler,
-    /// the job becomes a dead letter. The default, zero, is 3 tries, or the job's <c>MaxAttempts</c> if that is lower,
-    /// after which the job is retried as usual.
-    /// </summary>
-    public int Attempts { get; init; }
-
-    /// <summary>
-    /// How long one try may take before its token is cancelled. A value that it returns in the next 5 seconds
-    /// (<c>queue_timeout_grace</c>) still counts. No try follows a function that runs longer. The default, zero, sets
-    /// no limit.
-    /// </summary>
-    public TimeSpan Timeout { get; init; }
-
-    /// <summary>
-    /// Says that a deploy has added this step, and that jobs which have passed this point run it too. Such a step is
-    /// not compared with earlier runs, so never use it for a renamed step. The default is false.
-    /// </summary>
-    public bool Added { get; init; }
-}
-
 /// <summary>What has ended a wait before its timeout: a signal, or the end of children.</summary>
 /// <param name="Name">The name that was waited for.</param>
 public sealed record FlowSignal(string Name);

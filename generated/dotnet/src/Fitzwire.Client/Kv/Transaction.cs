@@ -25,25 +25,6 @@ internal readonly record struct ScannedPair(KvKey Key, byte[] Inline, Files File
     }
 }
 
-/// <summary>Which keys a scan returns: those with the prefix, from the start on and below the end.</summary>
-public sealed record ScanOptions
-{
-    /// <summary>What every key begins with.</summary>
-    public KvKey Prefix { get; init; }
-
-    /// <summary>The lowest key.</summary>
-    public KvKey Start { get; init; }
-
-    /// <summary>The lowest key that is left out. Empty: none is.</summary>
-    public KvKey End { get; init; }
-
-    /// <summary>The same keys in descending order.</summary>
-    public bool Reverse { get; init; }
-
-    /// <summary>At most so many pairs are asked for at a time. 0: what fits a reply.</summary>
-    public int PageSize { get; init; }
-}
-
 /// <summary>A transaction while its function runs. Its operations run in the order of their calls.</summary>
 /// <remarks>
 /// Puts and deletes return when the request is sent, so that many of them cost one round trip. When a write fails, the
@@ -129,7 +110,7 @@ public class KvTransaction
         ulong? ms;
         try
         {
-            ms = SetOptions.Milliseconds(ttl);
+            ms = Writing.TtlMs(Check.TimeUpTo("Ttl", ttl, Units.Time(Bounds.KvTtlMsMax, 1), "kv_ttl_ms_max"));
         }
         catch (FitzException error)
         {
@@ -212,7 +193,7 @@ public class KvTransaction
 /// <summary>Where a scan is (K-33).</summary>
 internal sealed class Scan(ScanOptions options)
 {
-    private readonly int _pageSize = Check.Number("PageSize", options.PageSize, 0, Bounds.KvScanPageMax);
+    private readonly int _pageSize = options.Checked().PageSize;
     private readonly KvKey _low = IsBelow(options.Start, options.Prefix) ? options.Prefix : options.Start;
     private readonly byte[]? _high = High(options); // the lowest key that is left out
     private byte[]? _last; // of the page before

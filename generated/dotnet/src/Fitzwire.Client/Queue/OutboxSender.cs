@@ -27,12 +27,7 @@ internal sealed class OutboxSender
 
     public OutboxSender(Engine engine, string route, OutboxOptions options)
     {
-        Conversions.Defined(nameof(options.Full), options.Full);
-        Conversions.Defined(nameof(options.InDoubt), options.InDoubt);
-        Conversions.Defined(nameof(options.Level), options.Level);
-        Check.Number(nameof(options.MaxMessages), options.MaxMessages, 1, int.MaxValue);
-        Check.Number(nameof(options.MaxBytes), options.MaxBytes, 1, int.MaxValue);
-        (_engine, _route, _options) = (engine, route, options);
+        (_engine, _route, _options) = (engine, route, options.Checked());
         _batches = new(engine, options);
         _reporter = new(engine);
         _changed = new(engine.Loop);

@@ -28,12 +28,13 @@ internal sealed class Receive
     /// <summary>Returns a request, or throws what is wrong with the options or the selector.</summary>
     public static QueueTakeRequest Request(string selector, ReceiveOptions options, bool settles)
     {
+        options.Checked();
         var request = new QueueTakeRequest
         {
             Selector = selector,
-            Reservation = Units.Of<ulong>("Reservation", options.Reservation, Units.SecondMs),
-            Batch = (uint)Check.Number("Count", options.Count, 1, Bounds.QueueBatchMax),
-            Wait = Math.Min(Units.Of<ulong>("Wait", options.Wait, Units.SecondMs), Bounds.QueueWaitSecsMax),
+            Reservation = (ulong)options.Reservation.TotalSeconds,
+            Batch = (uint)options.Count,
+            Wait = (ulong)Units.Min(options.Wait, LongestWait).TotalSeconds,
             Settles = settles,
             Attachments = Conversions.UnlessZero(options.Attachments),
         };

@@ -103,7 +103,7 @@ public class RpcWorker : IAsyncDisposable
 }
 
 /// <summary>Keeps a pattern registered, and knows the handlers that run for it (P-44, P-46).</summary>
-internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, int places)
+internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, ServeOptions options)
 {
     private readonly HashSet<Worker> _all = engine.State<RpcSessions>().Workers;
     private readonly Life _serving = new();
@@ -120,12 +120,10 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
 
     public RpcHandler Handler => handler;
 
-    public bool TakesAttachments { get; init; }
-
     /// <summary>Those of the latest session.</summary>
     public HashSet<Invocation> Running { get; } = [];
 
-    public bool HasPlace => !_closed && Running.Count < places;
+    public bool HasPlace => !_closed && Running.Count < options.Concurrency;
 
     public async Task OpenAsync(CancellationToken cancellationToken)
     {
@@ -165,9 +163,9 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
                 new()
                 {
                     Pattern = pattern,
-                    MaxConcurrent = (uint)places,
+                    MaxConcurrent = (uint)options.Concurrency,
                     Ext = new() { Cancellation = true },
-                    Attachments = Conversions.UnlessZero(TakesAttachments),
+                    Attachments = Conversions.UnlessZero(options.Attachments),
                 },
                 _serving.Token,
                 request => request with { Labelled = label => rpc.Workers.Add(label, this) });

@@ -101,7 +101,7 @@ public partial class StreamClient
         Attachment? attachment = options?.Attachment;
         if (attachment is not null && (expected is not null || entries.Count != 1))
         {
-            return WriteOptions.Misplaced<ulong>(Name, route);
+            return Writing.RejectAttachment<ulong>(Name, route);
         }
         return Engine.SendingAsync(Name, route, entries.Count, async () =>
         {

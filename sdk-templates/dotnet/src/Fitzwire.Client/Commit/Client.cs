@@ -3,50 +3,6 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>How a commit puts a key.</summary>
-public sealed record CommitPutOptions
-{
-    /// <inheritdoc cref="SetOptions.Ttl"/>
-    public TimeSpan Ttl { get; init; }
-
-    /// <inheritdoc cref="SetOptions.IfVersion"/>
-    public ulong? IfVersion { get; init; }
-}
-
-/// <summary>How a commit inserts a key.</summary>
-public sealed record CommitInsertOptions
-{
-    /// <summary>How long the key lives, rounded up to milliseconds. The default, zero, sets no expiry.</summary>
-    public TimeSpan Ttl { get; init; }
-}
-
-/// <summary>How a commit deletes a key.</summary>
-public sealed record CommitDeleteOptions
-{
-    /// <inheritdoc cref="SetOptions.IfVersion"/>
-    public ulong? IfVersion { get; init; }
-}
-
-/// <summary>How a commit increments a key.</summary>
-public sealed record CommitIncrementOptions
-{
-    /// <summary>
-    /// How long the key lives if this part creates it, rounded up to milliseconds. An existing key keeps its expiry.
-    /// The default, zero, sets none.
-    /// </summary>
-    public TimeSpan Ttl { get; init; }
-}
-
-/// <summary>How a commit appends a record.</summary>
-public sealed record CommitAppendOptions
-{
-    /// <summary>
-    /// The offset that the record must get, counting earlier parts. Otherwise the commit fails with
-    /// <c>stream.concurrency_conflict</c>. The default, null, accepts any offset.
-    /// </summary>
-    public ulong? ExpectedOffset { get; init; }
-}
-
 /// <summary>How a commit sends a job of a flow.</summary>
 public sealed record CommitSendOptions
 {
@@ -90,7 +46,7 @@ public sealed class Commit
             Route = route,
             Key = key.ToArray(),
             Value = value.ToArray(),
-            Ttl = SetOptions.Milliseconds(options?.Ttl ?? default),
+            Ttl = Writing.TtlMs(options?.Checked().Ttl),
             IfVersion = options?.IfVersion,
         });
 
@@ -105,7 +61,7 @@ public sealed class Commit
             Route = route,
             Key = key.ToArray(),
             Value = value.ToArray(),
-            Ttl = SetOptions.Milliseconds(options?.Ttl ?? default),
+            Ttl = Writing.TtlMs(options?.Checked().Ttl),
         });
 
     /// <summary>Inserts a text as UTF-8.</summary>
@@ -135,7 +91,7 @@ public sealed class Commit
             Route = route,
             Key = key.ToArray(),
             Amount = amount,
-            Ttl = SetOptions.Milliseconds(options?.Ttl ?? default),
+            Ttl = Writing.TtlMs(options?.Checked().Ttl),
         });
 
     /// <summary>Appends a record to a stream. The part's result is the record's offset.</summary>

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Fitzwire.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -208,7 +209,8 @@ internal static class Check
             ? token
             : throw Failures.Invalid($"a token must be a string of at most {Bounds.TokenBytesMax} bytes of UTF-8");
 
-    public static int Number(string name, int value, int min, int max) =>
+    public static T Number<T>(string name, T value, T min, T max)
+        where T : INumber<T> =>
         value >= min && value <= max
             ? value
             : throw Failures.Invalid($"{name} must be from {min} to {max}, not {value}");
@@ -217,6 +219,26 @@ internal static class Check
     {
         if (value > TimeSpan.Zero && value >= (min ?? value) && value <= (max ?? MaxTime)) return value;
         throw Failures.Invalid($"{name} must be from {min ?? TimeSpan.Zero} to {max ?? MaxTime}, not {value}");
+    }
+
+    /// <summary>Checks a time that may be zero. The error names the limit that sets its maximum, if any.</summary>
+    public static TimeSpan TimeUpTo(string name, TimeSpan value, TimeSpan max, string? limit = null)
+    {
+        if (value >= TimeSpan.Zero && value <= max) return value;
+        throw Failures.Invalid($"{name} must be from 0 to {max}{(limit is null ? "" : $" ({limit})")}, not {value}");
+    }
+
+    /// <summary>Checks a time for which both zero and an infinite time mean that it is not set.</summary>
+    public static void TimeLimit(string name, TimeSpan value)
+    {
+        if (value != TimeSpan.Zero && value != Timeout.InfiniteTimeSpan) Time(name, value);
+    }
+
+    /// <summary>Checks a wait of any length, which may be infinite.</summary>
+    public static void Wait(string name, TimeSpan value)
+    {
+        if (value >= TimeSpan.Zero || value == Timeout.InfiniteTimeSpan) return;
+        throw Failures.Invalid($"{name} must not be negative, not {value}");
     }
 
     /// <summary>No sum of some times is too large.</summary>

@@ -4,28 +4,6 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>How to subscribe.</summary>
-public sealed record SubscribeOptions
-{
-    private const int BufferMax = 1 << 16;
-
-    /// <summary>
-    /// Items that are kept for the reader. One more ends a subscription of leases; one of notices drops its oldest.
-    /// </summary>
-    public int Buffer { get; init; } = Defaults.SubscriptionBuffer;
-
-    /// <summary>
-    /// Leaves out the notices that this client publishes, also after a reconnect. Only a subscription to notices
-    /// accepts it.
-    /// </summary>
-    public bool NoEcho { get; init; }
-
-    /// <summary>Checks the options of a subscription to a feed, and returns its buffer.</summary>
-    internal int CheckedBuffer(Feed feed) => NoEcho && feed.Domain != DomainNumbers.Notice
-        ? throw Failures.Invalid($"{nameof(NoEcho)}: only a subscription to notices has this option")
-        : Check.Number(nameof(Buffer), Buffer, 1, BufferMax);
-}
-
 /// <summary>
 /// An item of a subscription: a <see cref="NoticeGap"/>, or else a <see cref="Notice"/> or the type that the
 /// subscription's method names.
@@ -90,11 +68,17 @@ public class NoticeSubscription : IAsyncEnumerable<NoticeEvent>, IAsyncDisposabl
         engine.OperationAsync(feed.Subscribe, pattern, async () =>
         {
             Check.Subject(feed.Subscribe, pattern);
-            var buffer = new NoticeBuffer(engine, pattern, (options ?? new()).CheckedBuffer(feed));
+            var buffer = new NoticeBuffer(engine, pattern, BufferOf(feed, options ?? new()));
             var watcher = new NoticeWatcher<TRequest, TReply>(engine, feed, pattern, buffer);
             await watcher.OpenAsync(cancellationToken);
             return new NoticeSubscription(pattern, buffer, () => engine.Loop.Do(() => watcher.Close(null)));
         });
+
+    /// <summary>Checks the options of a subscription to a feed, and returns the size of its buffer.</summary>
+    internal static int BufferOf(Feed feed, SubscribeOptions options) =>
+        options.NoEcho && feed.Domain != DomainNumbers.Notice
+            ? throw Failures.Invalid($"{nameof(options.NoEcho)}: only a subscription to notices has this option")
+            : options.Checked().Buffer;
 
     /// <summary>What was subscribed to.</summary>
     public string Pattern => _events.Selector;

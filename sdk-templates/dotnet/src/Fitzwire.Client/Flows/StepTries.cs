@@ -14,12 +14,7 @@ internal sealed class StepTries
     public StepTries(
         FlowScope scope, FlowCall call, Func<CancellationToken, Task<Func<byte[]>>> function, StepOptions options)
     {
-        Check.Number("Attempts", options.Attempts, 0, int.MaxValue);
-        if (options.Timeout != TimeSpan.Zero && options.Timeout != Timeout.InfiniteTimeSpan)
-        {
-            Check.Time("Timeout", options.Timeout);
-        }
-        (_scope, _call, _function, _options) = (scope, call, function, options);
+        (_scope, _call, _function, _options) = (scope, call, function, options.Checked());
     }
 
     private long Attempts => _options.Attempts > 0

@@ -74,7 +74,7 @@ public partial class KvClient
     private Task<T> TransactAsync<T>(
         string route, WriteOptions? writing, Func<KvTransaction, Task<T>> body, CancellationToken cancellationToken)
     {
-        if (writing?.Attachment is not null) return WriteOptions.Misplaced<T>(FitzTelemetry.KvUpdateOperation, route);
+        if (writing?.Attachment is not null) return Writing.RejectAttachment<T>(FitzTelemetry.KvUpdateOperation, route);
         return writing is null
             ? RunAsync(Operations.KvBegin, new() { Route = route, Mode = KvTxMode.ReadOnly }, begun => begun.Tx)
             : RunAsync(Operations.KvBeginWait, new() { Route = route, Wait = Writing.Wait(Engine) }, begun => begun.Tx);

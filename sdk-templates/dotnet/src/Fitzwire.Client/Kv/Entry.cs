@@ -145,7 +145,10 @@ public partial class KvClient
             KvVerb.Insert => FitzTelemetry.KvInsertOperation,
             _ => FitzTelemetry.KvDeleteOperation,
         };
-        if (verb == KvVerb.Remove && options.Attachment is not null) return WriteOptions.Misplaced<ulong>(name, route);
+        if (verb == KvVerb.Remove && options.Attachment is not null)
+        {
+            return Writing.RejectAttachment<ulong>(name, route);
+        }
         return Engine.OperationAsync(
             name, route, () => SendWriteAsync(Engine, verb, route, key, value, options, null, cancellationToken));
     }
@@ -169,7 +172,7 @@ public partial class KvClient
             Verb = verb,
             Sync = !options.Buffered,
             Wait = Writing.Wait(engine),
-            Ttl = SetOptions.Milliseconds(options.Ttl),
+            Ttl = Writing.TtlMs(options.Checked().Ttl),
             IfVersion = options.IfVersion,
             Holder = holder,
         };

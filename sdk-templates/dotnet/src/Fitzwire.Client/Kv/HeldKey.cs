@@ -3,17 +3,6 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>How to hold a key.</summary>
-public sealed record HoldOptions
-{
-    /// <summary>
-    /// How long to wait while the key is present, before the call fails with <c>kv.key_exists</c>. It also limits the
-    /// wait for a broker that is away. Zero tries once, within the request timeout. The default, null, waits until the
-    /// call is cancelled.
-    /// </summary>
-    public TimeSpan? Wait { get; init; }
-}
-
 /// <summary>
 /// A key that this client holds. It extends itself, also over reconnects and restarts of the broker, until it is
 /// released or lost. Its members look at the clock before they answer, and can be used by any thread.
@@ -118,7 +107,7 @@ public partial class KvClient
         CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(Operations.KvHold, route, async () =>
         {
-            var attempt = new HoldAttempt(Engine, route, key, value.ToArray(), ttl, options?.Wait);
+            var attempt = new HoldAttempt(Engine, route, key, value.ToArray(), ttl, options ?? new());
             return new HeldKey(await Engine.State<Holds>().Track(attempt.RunAsync(cancellationToken)));
         });
 

@@ -20,14 +20,13 @@ internal sealed class HoldAttempt
     private TimeSpan _busySince; // when it began to answer so
 
     /// <summary>Checks the arguments.</summary>
-    public HoldAttempt(Engine engine, string route, KvKey key, byte[] value, TimeSpan ttl, TimeSpan? wait)
+    public HoldAttempt(Engine engine, string route, KvKey key, byte[] value, TimeSpan ttl, HoldOptions options)
     {
         _engine = engine;
         _value = value;
         _ttl = Check.Time("ttl", ttl, TtlMin, TtlMax);
         _claim = Claim.New(route, key);
-        TimeSpan limit = wait is { } given && given != Timeout.InfiniteTimeSpan ? given : Check.MaxTime;
-        if (limit < TimeSpan.Zero) throw Failures.Invalid($"Wait must not be negative, not {limit}");
+        TimeSpan limit = options.Checked().Wait is { } wait && wait != Timeout.InfiniteTimeSpan ? wait : Check.MaxTime;
         _until = Now + Units.Min(limit, Check.MaxTime);
         _triesOnce = limit == TimeSpan.Zero;
         Session.Encode(Operations.KvHold, Request(TimeSpan.Zero));

@@ -197,7 +197,7 @@ public partial class LeaseClient
         string selector, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(Operations.LeaseSubscribe, selector, async () =>
         {
-            int buffer = (options ?? new()).CheckedBuffer(Feeds.Lease);
+            int buffer = NoticeSubscription.BufferOf(Feeds.Lease, options ?? new());
             for (; ; )
             {
                 Session session = await Engine.ReadyAsync(cancellationToken);

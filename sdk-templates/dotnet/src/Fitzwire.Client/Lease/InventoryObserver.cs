@@ -2,63 +2,6 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>How to observe.</summary>
-public sealed record ObserveOptions
-{
-    /// <summary>
-    /// The shortest ttl that the observed leases use. A full listing is made again and again, at intervals of half of
-    /// it between <see cref="ReconcileMin"/> and <see cref="ReconcileMax"/>, and of <see cref="ReconcileMax"/> when it
-    /// is not given.
-    /// </summary>
-    public TimeSpan? ExpectedTtl { get; init; }
-
-    /// <summary>Shortest interval.</summary>
-    public TimeSpan ReconcileMin { get; init; } = Defaults.ReconcileMin;
-
-    /// <summary>Longest interval.</summary>
-    public TimeSpan ReconcileMax { get; init; } = Defaults.ReconcileMax;
-
-    /// <summary>Relative spread of the intervals.</summary>
-    public double ReconcileJitter { get; init; } = Defaults.ReconcileJitter;
-
-    /// <summary>Items on a page of a listing.</summary>
-    public int PageSize { get; init; } = Defaults.ObserverPage;
-
-    /// <summary>Changes that are kept for each loop over them.</summary>
-    public int ChangeBuffer { get; init; } = Bounds.ObsChangeBuffer;
-
-    /// <summary>Changes include renewals, as far as listings show them.</summary>
-    public bool IncludeRenewals { get; init; }
-
-    /// <summary>Leases that may match; more end the observer.</summary>
-    public int MaxItems { get; init; } = Bounds.ObsViewItemsMax;
-
-    /// <summary>Time between two listings without its jitter (OB-40).</summary>
-    internal TimeSpan Interval
-    {
-        get
-        {
-            if (ExpectedTtl / 2 is not { } half || half > ReconcileMax) return ReconcileMax;
-            return half < ReconcileMin ? ReconcileMin : half;
-        }
-    }
-
-    internal void Checked()
-    {
-        var second = TimeSpan.FromSeconds(1);
-        Check.Time(nameof(ReconcileMin), ReconcileMin, second, TimeSpan.FromHours(1));
-        Check.Time(nameof(ReconcileMax), ReconcileMax, ReconcileMin, TimeSpan.FromDays(1));
-        Check.Time(nameof(ExpectedTtl), ExpectedTtl ?? second, second, TimeSpan.FromSeconds(Bounds.LeaseTtlSecsMax));
-        if (ReconcileJitter is not (> 0 and <= 0.5))
-        {
-            throw Failures.Invalid($"ReconcileJitter must be above 0 and at most 0.5, not {ReconcileJitter}");
-        }
-        Check.Number(nameof(PageSize), PageSize, 1, Bounds.LeaseListPageMax);
-        Check.Number(nameof(ChangeBuffer), ChangeBuffer, 1, 1 << 16);
-        Check.Number(nameof(MaxItems), MaxItems, 1, 10_000_000);
-    }
-}
-
 /// <summary>The state of an observer at one moment.</summary>
 public sealed record ObserverStatus
 {

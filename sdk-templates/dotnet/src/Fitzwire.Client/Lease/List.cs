@@ -83,16 +83,6 @@ public record Page<T>(IReadOnlyList<T> Items, Cursor? Cursor);
 internal sealed record LeasePage(IReadOnlyList<LeaseEntry> Items, Cursor? Cursor, ulong Revision)
     : Page<LeaseEntry>(Items, Cursor);
 
-/// <summary>How to list.</summary>
-public sealed record ListOptions
-{
-    /// <summary>At most so many items on a page; the default is that of the broker.</summary>
-    public int? PageSize { get; init; }
-
-    /// <summary>Where to go on; the default is the beginning.</summary>
-    public Cursor? Cursor { get; init; }
-}
-
 /// <summary>
 /// A listing that has not begun: every loop over it, or over its pages, is a listing of its own, out of one snapshot. A
 /// listing that fails never starts again by itself (L-69).
@@ -146,8 +136,7 @@ internal static class Listing
 
             async Task<LeasePage> FetchAsync()
             {
-                int limit =
-                    options.PageSize is { } size ? Check.Number("PageSize", size, 1, Bounds.LeaseListPageMax) : 0;
+                int limit = options.Checked().PageSize ?? 0;
                 var request = new LeaseListRequest { Selector = selector, Limit = (uint)limit, Cursor = after };
                 LeaseListReply reply = session is null
                     ? await engine.ExchangeAsync(list, request, cancellationToken)

@@ -41,6 +41,12 @@ internal sealed class Observer
         try
         {
             options.Checked();
+            if (options.ReconcileMax < options.ReconcileMin)
+            {
+                throw Failures.Invalid(
+                    $"ReconcileMax must be at least ReconcileMin ({options.ReconcileMin}), not {options.ReconcileMax}");
+            }
+            if (options.ReconcileJitter == 0) throw Failures.Invalid("ReconcileJitter must be above 0");
             Check.Subject(Operations.LeaseList, selector); // of leases, and of no other domain
             Selector = Selector.Parse(selector);
             engine.ThrowIfClosed();
@@ -51,6 +57,16 @@ internal sealed class Observer
         }
         engine.State<Leases>().Observers.Add(this);
         _ = RunAsync();
+    }
+
+    /// <summary>The time between two full listings, before jitter is applied (OB-40).</summary>
+    private TimeSpan Interval
+    {
+        get
+        {
+            if (_options.ExpectedTtl / 2 is not { } half || half > _options.ReconcileMax) return _options.ReconcileMax;
+            return half < _options.ReconcileMin ? _options.ReconcileMin : half;
+        }
     }
 
     public Engine Engine { get; }
@@ -121,7 +137,7 @@ internal sealed class Observer
                 try
                 {
                     await ListAsync(session, gap); // OB-41
-                    wait = Engine.Spread(_options.Interval, _options.ReconcileJitter);
+                    wait = Engine.Spread(Interval, _options.ReconcileJitter);
                     failures = 0;
                 }
                 catch (FitzException error) when (!watcher.Gap.IsOver)
@@ -158,7 +174,7 @@ internal sealed class Observer
     {
         if (_life.IsOver) return;
         Now = Now with { LastError = error };
-        bool overdue = _clock.Now - _syncedAt >= 3 * _options.Interval; // OB-36
+        bool overdue = _clock.Now - _syncedAt >= 3 * Interval; // OB-36
         Move(_live && overdue ? StaleReason.NoRecentPass : Now.Reason);
         bool refused = error is FitzException { FromBroker: true } && !Failures.Passes(error);
         bool full = error is InventoryTooLargeException or SubscriptionLimitException;

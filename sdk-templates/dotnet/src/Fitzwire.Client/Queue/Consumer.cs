@@ -29,13 +29,7 @@ internal sealed class Consumer
         Engine = engine;
         _all = engine.State<Consumers>();
         Handler = handler ?? throw Failures.Invalid("no handler");
-        Options = options;
-        Check.Number("Concurrency", options.Concurrency, 1, Bounds.QueueBatchMax);
-        Check.Number("Prefetch", options.Prefetch, 0, Bounds.QueueBatchMax);
-        if (options.Timeout != TimeSpan.Zero && options.Timeout != Timeout.InfiniteTimeSpan)
-        {
-            Check.Time("Timeout", options.Timeout);
-        }
+        Options = options.Checked();
         var first = new ReceiveOptions
         {
             Count = Wanted(),
@@ -48,7 +42,7 @@ internal sealed class Consumer
         ReservationTime = options.Reservation;
         Reporter = new(engine);
         Outcomes = new(engine, Reporter, _changed.Ring);
-        Overdue = new(engine.Clock, options.Concurrency, Stuck);
+        Overdue = new(engine.Clock, SlotCount, Stuck);
     }
 
     public Engine Engine { get; }
@@ -71,6 +65,9 @@ internal sealed class Consumer
 
     /// <summary>Is cancelled when it takes nothing more.</summary>
     public CancellationToken Taking => _taking.Token;
+
+    /// <summary>How many handlers may run at a time.</summary>
+    private int SlotCount => Options.Concurrency;
 
     private string Selector => _request.Selector;
 
@@ -166,7 +163,7 @@ internal sealed class Consumer
     {
         if (_buffer.Count > Options.Prefetch / 2) return 0;
         int ahead = Options.Prefetch > 0 && !HasSlowHandler() ? Options.Prefetch - _buffer.Count : 0;
-        return Math.Min(Options.Concurrency - _running.Count + ahead, Bounds.QueueBatchMax);
+        return Math.Min(SlotCount - _running.Count + ahead, Bounds.QueueBatchMax);
     }
 
     private bool HasSlowHandler() => _running.Count > 0 && Now >= SlowAt();
@@ -211,7 +208,7 @@ internal sealed class Consumer
 
     private void StartHandlers()
     {
-        while (_running.Count < Options.Concurrency && _buffer.TryDequeue(out var next))
+        while (_running.Count < SlotCount && _buffer.TryDequeue(out var next))
         {
             TimeSpan now = Now;
             if (now >= Expiry.Of(next.Reservation.Began, next.Reservation.Time))
@@ -315,8 +312,8 @@ internal sealed class Consumer
 
     private void Stuck()
     {
-        string text = $"queue consumer is stuck: every handler is overdue (concurrency {Options.Concurrency})";
-        Reporter.Add(new(FitzTelemetry.QueueStuckEvent, Selector, Options.Concurrency), text);
+        string text = $"queue consumer is stuck: every handler is overdue (concurrency {SlotCount})";
+        Reporter.Add(new(FitzTelemetry.QueueStuckEvent, Selector, SlotCount), text);
         if (!Options.StopWhenStuck) return;
         _stuck = true;
         Fail(Failures.Of(ErrorCodes.ConsumerStuck, text));

@@ -4,29 +4,6 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>How to retry a message.</summary>
-public sealed record RetryOptions
-{
-    /// <summary>
-    /// How long the broker holds the message back, rounded up to milliseconds. The default, zero, selects the broker's
-    /// backoff, which grows with the message's attempts.
-    /// </summary>
-    public TimeSpan Delay { get; init; }
-
-    /// <summary>
-    /// Reports that this worker cannot decode the body, which a newer one may. A message without a limit of attempts
-    /// becomes a dead letter after an hour of such retries (<c>queue_undecodable_ms</c>).
-    /// </summary>
-    public bool Undecodable { get; init; }
-}
-
-/// <summary>The options of <see cref="QueueMessage.PauseAsync"/>.</summary>
-public sealed record PauseOptions
-{
-    /// <summary>Pauses the job's queue instead of only its group. The default is false.</summary>
-    public bool WholeQueue { get; init; }
-}
-
 /// <summary>
 /// A message that this client has reserved. Unless it gets an outcome, it is delivered again when its reservation ends.
 /// Tests of programs make one to call a handler, and override the methods that the handler calls.
@@ -161,7 +138,7 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
         SettleAsync(() => RetryOf(reason, options ?? new()), cancellationToken);
 
     private static Verdict RetryOf(string reason, RetryOptions options) =>
-        Verdict.Retry(reason, options.Delay) with { IsUndecodable = options.Undecodable };
+        Verdict.Retry(reason, options.Checked().Delay) with { IsUndecodable = options.Undecodable };
 
     /// <summary>Makes the message a dead letter, however many attempts it has left.</summary>
     /// <param name="reason">Stored with the dead letter. It is cut to 1,024 bytes of UTF-8.</param>

@@ -25,30 +25,6 @@ public enum OutboxInDoubt
     Drop,
 }
 
-/// <summary>The options of an <see cref="Outbox"/>.</summary>
-public sealed record OutboxOptions
-{
-    /// <summary>What a put does when the outbox is full. The default is to wait.</summary>
-    public OutboxFull Full { get; init; }
-
-    /// <summary>
-    /// What happens to unconfirmed messages after an outage longer than <c>queue_key_ms</c>. The default is to resend.
-    /// </summary>
-    public OutboxInDoubt InDoubt { get; init; }
-
-    /// <summary>The level that a message must reach before the outbox forgets it. The default is stored.</summary>
-    public Level Level { get; init; } = Level.Stored;
-
-    /// <summary>How many messages the outbox holds. The default is 1,024.</summary>
-    public int MaxMessages { get; init; } = Wire.Defaults.OutboxMessages;
-
-    /// <summary>
-    /// How many bytes of bodies, headers and other variable-size options it holds. An empty outbox takes one message
-    /// of any size. The default is 8 MiB.
-    /// </summary>
-    public int MaxBytes { get; init; } = Wire.Defaults.OutboxBytes;
-}
-
 /// <summary>What became of the messages that were put into an outbox.</summary>
 public sealed record OutboxCounts
 {

@@ -2,46 +2,6 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>How to consume streams.</summary>
-public sealed record StreamConsumeOptions
-{
-    /// <inheritdoc cref="StreamCreateConsumerOptions.Order"/>
-    public StreamConsumerOrder? Order { get; init; }
-
-    /// <inheritdoc cref="StreamCreateConsumerOptions.Start"/>
-    public StreamConsumerStart? Start { get; init; }
-
-    /// <inheritdoc cref="StreamCreateConsumerOptions.Since"/>
-    public DateTimeOffset? Since { get; init; }
-
-    /// <inheritdoc cref="StreamCreateConsumerOptions.Types"/>
-    public IReadOnlyList<string> Types { get; init; } = [];
-
-    /// <inheritdoc cref="StreamCreateConsumerOptions.ExceptTypes"/>
-    public IReadOnlyList<string> ExceptTypes { get; init; } = [];
-
-    /// <inheritdoc cref="StreamCreateConsumerOptions.TypePrefix"/>
-    public string TypePrefix { get; init; } = "";
-
-    /// <inheritdoc cref="StreamCreateConsumerOptions.Window"/>
-    public uint Window { get; init; }
-
-    /// <inheritdoc cref="ConsumeOptions.Concurrency"/>
-    public int Concurrency { get; init; } = Defaults.QueueConcurrency;
-
-    /// <inheritdoc cref="ConsumeOptions.Reservation"/>
-    public TimeSpan Reservation { get; init; } = Defaults.QueueReservation;
-
-    /// <inheritdoc cref="ConsumeOptions.Prefetch"/>
-    public int Prefetch { get; init; }
-
-    /// <inheritdoc cref="ConsumeOptions.Timeout"/>
-    public TimeSpan Timeout { get; init; }
-
-    /// <inheritdoc cref="ConsumeOptions.Traces"/>
-    public bool Traces { get; init; } = true;
-}
-
 // This part of the class is in the layer of queues, whose consumer it starts.
 public partial class StreamClient
 {
@@ -68,22 +28,14 @@ public partial class StreamClient
         CancellationToken cancellationToken = default)
     {
         options ??= new();
-        var consuming = new ConsumeOptions
-        {
-            Concurrency = options.Concurrency,
-            Reservation = options.Reservation,
-            Prefetch = options.Prefetch,
-            Timeout = options.Timeout,
-            Traces = options.Traces,
-            Attachments = true,
-        };
         handler = OnlyDeclared(options.Types, handler);
-        // Its constructor checks the options, so a call with invalid ones creates nothing.
-        Consumer consumer = Failures.Before(
-            FitzTelemetry.StreamCreateConsumerOperation,
-            selector,
-            () => Engine.Loop.Do(() =>
-                new Consumer(Engine, Check.Subject(Operations.QueueEnqueue, queue), handler, consuming)));
+        // The options are checked first, so a call with invalid ones creates nothing.
+        Consumer consumer = Failures.Before(FitzTelemetry.StreamCreateConsumerOperation, selector, () =>
+        {
+            Check.Subject(Operations.QueueEnqueue, queue);
+            ConsumeOptions consuming = options.Checked().ToConsumeOptions() with { Attachments = true };
+            return Engine.Loop.Do(() => new Consumer(Engine, queue, handler, consuming));
+        });
         StreamWatchConsumerOptions watch =
             await EnsureConsumerAsync(queue, selector, options, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         QueueConsumer started = await Engine
@@ -167,16 +119,7 @@ public partial class StreamClient
     private async Task<StreamWatchConsumerOptions> EnsureConsumerAsync(
         string queue, string selector, StreamConsumeOptions options, CancellationToken cancellationToken)
     {
-        var definition = new StreamCreateConsumerOptions
-        {
-            Order = options.Order,
-            Start = options.Start,
-            Since = options.Since,
-            Types = options.Types,
-            ExceptTypes = options.ExceptTypes,
-            TypePrefix = options.TypePrefix,
-            Window = options.Window,
-        };
+        StreamCreateConsumerOptions definition = options.ToStreamCreateConsumerOptions();
         var watch = new StreamWatchConsumerOptions
         {
             Order = options.Order,

@@ -29,16 +29,6 @@ public sealed record CallOptions
     public IReadOnlyDictionary<string, string> Headers { get; init; } = Conversions.NoEntries;
 }
 
-/// <summary>How to serve.</summary>
-public sealed record ServeOptions
-{
-    /// <summary>Handlers that run at a time. Further calls wait in the broker.</summary>
-    public int Concurrency { get; init; } = Defaults.RpcConcurrency;
-
-    /// <summary>Also takes calls that have an attachment. By default they go to other workers.</summary>
-    public bool Attachments { get; init; }
-}
-
 /// <summary>Calls workers and serves calls. A call goes to one worker, at most once.</summary>
 public partial class RpcClient
 {
@@ -129,11 +119,8 @@ public partial class RpcClient
         Engine.OperationAsync(FitzTelemetry.RpcServeOperation, pattern, async () =>
         {
             Check.Subject(Operations.RpcSubscribeWorker, pattern);
-            int places = Check.Number("Concurrency", (options ?? new()).Concurrency, 1, Bounds.RpcWorkerCreditMax);
-            var worker = new Worker(Engine, pattern, handler ?? throw Failures.Invalid("no handler"), places)
-            {
-                TakesAttachments = options?.Attachments ?? false,
-            };
+            options = (options ?? new()).Checked();
+            var worker = new Worker(Engine, pattern, handler ?? throw Failures.Invalid("no handler"), options);
             await worker.OpenAsync(cancellationToken);
             return new RpcWorker(worker);
         });

@@ -88,74 +88,6 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
         };
 }
 
-/// <summary>Which records to read. Every condition on the type must hold.</summary>
-public sealed record ReadOptions
-{
-    /// <summary>
-    /// Continues at the stored cursor of a record or a reader of the same selector. Reading then returns every later
-    /// record, or fails: with <c>stream.log_replaced</c> after a restore, and with <c>stream.records_removed</c> at
-    /// records that are gone. Null and the empty string are no position. It excludes the other starts.
-    /// </summary>
-    public string? Cursor { get; init; }
-
-    /// <summary>
-    /// A position of the same selector; for one log, the offset of the first record. One beyond the end fails with
-    /// <c>stream.log_replaced</c>. A number cannot detect a restore once the log has grown past it, so store a cursor.
-    /// </summary>
-    public ulong From { get; init; }
-
-    /// <summary>Starts after the last record that exists when reading begins. It excludes the other starts.</summary>
-    public bool FromEnd { get; init; }
-
-    /// <summary>
-    /// Starts at the first record that was stored at or after this time, by the broker's clock. It excludes the other
-    /// starts.
-    /// </summary>
-    public DateTimeOffset? Since { get; init; }
-
-    /// <summary>
-    /// The <see cref="FitzStreamReader.DataId"/> that was stored with <see cref="From"/>. If the broker's data has been
-    /// restored or replaced since, reading fails with <c>stream.log_replaced</c>. Null and 0 accept any data.
-    /// </summary>
-    public ulong? DataId { get; init; }
-
-    /// <summary>
-    /// Makes even a reader without a position fail with <c>stream.records_removed</c> if retention or a deletion has
-    /// removed records. By default such a reader begins with the records that exist.
-    /// </summary>
-    public bool FailOnRemoved { get; init; }
-
-    /// <summary>
-    /// Logs a warning and continues after records that were removed before the reader reached them. By default it fails
-    /// there with <c>stream.records_removed</c>.
-    /// </summary>
-    public bool SkipRemoved { get; init; }
-
-    /// <summary>The type is one of these, unless there are none.</summary>
-    public IReadOnlyList<string> Types { get; init; } = [];
-
-    /// <summary>The type is none of these.</summary>
-    public IReadOnlyList<string> ExceptTypes { get; init; } = [];
-
-    /// <summary>The type begins with this.</summary>
-    public string TypePrefix { get; init; } = "";
-
-    /// <summary>At most so many items are asked for at a time. 0: <c>stream_read_items_max</c>.</summary>
-    public int PageSize { get; init; }
-
-    /// <summary>Returns the conditions as the broker takes them, or null when there are none.</summary>
-    internal byte[]? Filter()
-    {
-        List<StreamCondition> all = [];
-        StreamChoice[] choices = [.. Types.Select(type => new StreamChoice { Text = type })];
-        if (choices.Length > 0) all.Add(new StreamConditionAnyOf { Choices = choices });
-        all.AddRange(ExceptTypes.Select(type => new StreamConditionDifferent { Text = type }));
-        if (TypePrefix != "") all.Add(new StreamConditionStartsWith { Text = TypePrefix });
-        var codec = new Codec<StreamConditions>(Codecs.WriteStreamConditions, Codecs.ReadStreamConditions);
-        return all.Count == 0 ? null : Check.Encoded(codec, new() { Clauses = all });
-    }
-}
-
 /// <summary>
 /// Reads the logs of a selector in one order (S-61, S-62). It runs one loop at a time; the next one goes on at its
 /// position.
@@ -295,20 +227,32 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
 
     private StreamFetchRequest First()
     {
-        int size = Check.Number("PageSize", _options.PageSize, 0, Bounds.StreamReadItemsMax);
+        int size = _options.Checked().PageSize;
         CheckStart();
         var request = new StreamFetchRequest
         {
             Selector = Check.Subject(Operations.StreamFetch, _selector),
             Position = 0,
             Limit = (uint)(size == 0 ? Bounds.StreamReadItemsMax : size),
-            Filter = _options.Filter(),
+            Filter = Filter(),
             Wait = _follows ? (uint)Bounds.StreamFetchWaitMsMax : 0,
             KnownEnd = 0,
             FailOnRemoved = false,
         };
         Engine.ThrowIfClosed();
         return request;
+    }
+
+    /// <summary>Returns the conditions on the type of a record in their wire form, or null if there are none.</summary>
+    private byte[]? Filter()
+    {
+        List<StreamCondition> all = [];
+        StreamChoice[] choices = [.. _options.Types.Select(type => new StreamChoice { Text = type })];
+        if (choices.Length > 0) all.Add(new StreamConditionAnyOf { Choices = choices });
+        all.AddRange(_options.ExceptTypes.Select(type => new StreamConditionDifferent { Text = type }));
+        if (_options.TypePrefix != "") all.Add(new StreamConditionStartsWith { Text = _options.TypePrefix });
+        var codec = new Codec<StreamConditions>(Codecs.WriteStreamConditions, Codecs.ReadStreamConditions);
+        return all.Count == 0 ? null : Check.Encoded(codec, new() { Clauses = all });
     }
 
     private void CheckStart()
