@@ -4,11 +4,11 @@ namespace Fitzwire;
 public sealed record ClientStats
 {
     /// <summary>
-    /// Requests that are sent and whose last reply has not arrived, those that were given up included.
+    /// The number of sent requests whose last reply has not arrived, including abandoned requests.
     /// </summary>
     public int Pending { get; init; }
 
-    /// <summary>Those of them that were given up.</summary>
+    /// <summary>The number of pending requests that were cancelled or have timed out.</summary>
     public int GivenUp { get; init; }
 
     /// <summary>Requests that wait to be sent.</summary>
@@ -17,7 +17,7 @@ public sealed record ClientStats
     /// <summary>Leases that are held.</summary>
     public int Leases { get; init; }
 
-    /// <summary>Acquires that are under way or wait in the line of this client.</summary>
+    /// <summary>The number of lease acquires that are in flight or queued in this client.</summary>
     public int Acquiring { get; init; }
 
     /// <summary>As the broker knows them: subscriptions and observers of one selector share one.</summary>
@@ -29,10 +29,12 @@ public sealed record ClientStats
     /// <summary>Sessions that were opened.</summary>
     public long Sessions { get; init; }
 
-    /// <summary>Records that the client does not know and has ignored (W-05).</summary>
+    /// <summary>
+    /// The number of protocol records that the client has ignored because it does not know their type.
+    /// </summary>
     public long UnknownRecords { get; init; }
 
-    /// <summary>Replies of requests that were given up (W-58).</summary>
+    /// <summary>The number of replies that arrived after their request was cancelled or had timed out.</summary>
     public long LateReplies { get; init; }
 
     /// <summary>Messages of outboxes that may be in their queue or not.</summary>
@@ -132,8 +134,8 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
 
     /// <summary>Opens a client and waits for its first session. It stays connected until it is closed.</summary>
     /// <remarks>
-    /// One attempt is made, so that a mistake shows at once; <see cref="FitzClientOptions.WaitForBroker"/> makes more.
-    /// Afterwards the client reconnects until it is closed or its fixed JWT has expired. Throws
+    /// One attempt is made, so that a wrong setting is reported at once; <see cref="FitzClientOptions.WaitForBroker"/>
+    /// makes more. Afterwards the client reconnects until it is closed or its fixed JWT has expired. Throws
     /// <see cref="ConfigException"/> for a bad address, option or file, <see cref="AuthException"/> when the broker
     /// rejects the JWT, and <see cref="ConnectionRefusedException"/> when there is no session.
     /// </remarks>
@@ -274,8 +276,9 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// <summary>
     /// Closes the client in order: its workers and consumers are drained, the functions that hold leases are cancelled
     /// and awaited, and its outboxes are emptied; then nothing new begins, which fails with
-    /// <see cref="ConnectionClosedException"/>; what is running is waited for, transactions and transfers too, but no
-    /// acquire in line and no receive that waits. When the caller cancels, what is still running is given up.
+    /// <see cref="ConnectionClosedException"/>; what is running is waited for, transactions and transfers too, but
+    /// queued acquires and waiting receives are not. When the caller cancels, the calls that are still running are
+    /// abandoned.
     /// </summary>
     /// <remarks>
     /// A cancelled function of <c>Lease.RunAsync</c> keeps its lease and can use the client until it returns, or until
@@ -319,8 +322,8 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// <summary>
     /// Releases every lease and held key of the client, ends its subscriptions and its session, and waits for that, all
     /// within the close timeout. Calls that are running fail with <see cref="ConnectionClosedException"/>; handlers are
-    /// cancelled, and the messages of consumers are released without using an attempt. A connected client flushes its
-    /// outboxes. Received jobs without an outcome are freed.
+    /// cancelled, and the messages of consumers are released without using an attempt. A connected client sends the
+    /// messages in its outboxes. Received jobs without an outcome are freed.
     /// </summary>
     /// <exception cref="QueueException">
     /// <c>outbox.abandoned</c>, from the first close only: outboxes have abandoned messages that no drain of theirs has

@@ -52,10 +52,10 @@ public class FitzException : Exception
     /// <summary>The message without operation and code.</summary>
     public string Text => _info.Text;
 
-    /// <summary>Number of the code of a refusal by the broker.</summary>
+    /// <summary>The number by which the broker identifies the error's code, or null if the code has none.</summary>
     public uint? Number => _info.Meaning.Number;
 
-    /// <summary>Whether the broker refused; otherwise the SDK found the error by itself.</summary>
+    /// <summary>Whether the broker sent this error. Otherwise the SDK detected it.</summary>
     public bool FromBroker => _info.FromBroker;
 
     /// <summary>Operation that failed, for example <c>lease.acquire</c>.</summary>
@@ -99,7 +99,7 @@ public class FitzException : Exception
     }
 }
 
-/// <summary>How a lease ended that was not released. Somebody else may hold it from now on.</summary>
+/// <summary>Reports that a lease ended without being released. Another owner may already hold it.</summary>
 public sealed class LeaseLostException : FitzException
 {
     internal LeaseLostException(ErrorInfo info, LeaseLostReason reason = default)

@@ -17,7 +17,9 @@ public abstract record NoticeEvent
     }
 }
 
-/// <summary>What somebody has published; also a hint of KV or of a queue, or an occurrence of a schedule.</summary>
+/// <summary>
+/// A published message. It can also be a hint that a keyspace or a queue has changed, or an occurrence of a schedule.
+/// </summary>
 /// <param name="Route">The concrete route.</param>
 /// <param name="Body">The content, which may be kept. A hint has none.</param>
 public sealed record Notice(string Route, ReadOnlyMemory<byte> Body) : NoticeEvent
@@ -36,21 +38,24 @@ public sealed record Notice(string Route, ReadOnlyMemory<byte> Body) : NoticeEve
     }
 }
 
-/// <summary>The messages of a queue at one moment.</summary>
-/// <param name="Ready">Those that can be received.</param>
-/// <param name="Delayed">Those that wait for their time.</param>
-/// <param name="Reserved">Those that somebody has received.</param>
+/// <summary>The numbers of messages in a queue at one moment.</summary>
+/// <param name="Ready">How many messages can be received.</param>
+/// <param name="Delayed">How many messages are not due yet.</param>
+/// <param name="Reserved">How many messages workers have reserved.</param>
 public sealed record QueueBacklog(ulong Ready, ulong Delayed, ulong Reserved);
 
-/// <summary>The place where notices are or may be missing (N-14).</summary>
-/// <param name="Reason">Why.</param>
-/// <param name="Lost">How many, without those that were published while there was no registration.</param>
+/// <summary>Reports that notices are or may be missing at this point of a subscription.</summary>
+/// <param name="Reason">Why they are missing.</param>
+/// <param name="Lost">
+/// How many were dropped. It does not count notices that were published while the broker did not have the subscription.
+/// </param>
 public sealed record NoticeGap(SubscriptionLostReason Reason, long Lost) : NoticeEvent;
 
 /// <summary>
-/// Notices and gaps, across reconnects, until it is disposed. It ends with a <see cref="SubscriptionLostException"/>
-/// when the client is closed, or with the refusal that keeps it from coming back. A loop that is left or cancelled
-/// consumes nothing more: the next one goes on there.
+/// Returns notices and gaps, across reconnects, until it is disposed. It ends with a
+/// <see cref="SubscriptionLostException"/> when the client is closed, or with the broker's error if it cannot be
+/// restored after a reconnect. A loop that is left or cancelled consumes nothing more, and the next loop continues with
+/// the following item.
 /// </summary>
 public class NoticeSubscription : IAsyncEnumerable<NoticeEvent>, IAsyncDisposable, IDisposable
 {

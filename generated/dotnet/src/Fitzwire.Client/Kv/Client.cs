@@ -47,8 +47,8 @@ public partial class KvClient
 
     /// <summary>Runs a function in a read-write transaction, and commits that unless the function throws.</summary>
     /// <remarks>
-    /// A route has one such transaction at a time: the call waits for its turn, at most for the request timeout, and
-    /// runs the function at most once. After an exception with the outcome unknown, and after a cancellation, the
+    /// A route has one such transaction at a time: the call waits for earlier ones, at most for the request timeout,
+    /// and runs the function at most once. After an exception with the outcome unknown, and after a cancellation, the
     /// transaction may have been committed. After any other it was not.
     /// </remarks>
     public virtual Task<T> UpdateAsync<T>(
@@ -160,7 +160,7 @@ public partial class KvClient
 
     /// <summary>
     /// Returns the keys of a route that have a prefix: first all of them, then after a commit those that differ, in the
-    /// order of keys. It goes on over reconnects and restarts, and ends only with an exception.
+    /// order of keys. It continues across reconnects and restarts, and ends only with an exception.
     /// </summary>
     /// <remarks>
     /// Commits that follow each other closely may come as one. The broker sends only the keys that have changed. The

@@ -5,8 +5,8 @@ using System.Text;
 namespace Fitzwire;
 
 /// <summary>
-/// A key of KV: any bytes, by which keys are ordered. A text, as UTF-8, and bytes, which are copied, convert to it. The
-/// default is the empty key.
+/// A key of KV: any bytes, by which keys are ordered. Strings convert to it as UTF-8, and bytes convert to it as a
+/// copy. The default is the empty key.
 /// </summary>
 public readonly record struct KvKey
 {
@@ -19,7 +19,10 @@ public readonly record struct KvKey
     /// <summary>What it consists of.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
-    /// <summary>Makes a key of a text. Half of a surrogate pair is refused: two texts would be one key.</summary>
+    /// <summary>
+    /// Converts a string to a key. An unpaired surrogate is rejected, because different strings would become the same
+    /// key.
+    /// </summary>
     public static implicit operator KvKey(string text) =>
         Texts.IsWhole(text) ? new(Encoding.UTF8.GetBytes(text)) : throw Failures.Invalid("unpaired surrogate in key");
 
@@ -37,7 +40,7 @@ public readonly record struct KvKey
         return hash.ToHashCode();
     }
 
-    /// <summary>Returns the key as a text. Bytes that are no UTF-8 become U+FFFD.</summary>
+    /// <summary>Returns the key as a string. Bytes that are not valid UTF-8 become U+FFFD.</summary>
     public override string ToString() => Encoding.UTF8.GetString(Bytes.Span);
 
     internal byte[] ToArray() => Bytes.ToArray();

@@ -88,7 +88,7 @@ internal static class Items
 
 /// <summary>
 /// An immutable view of the leases that match a selector, in segment order. It is advisory and can be stale at any
-/// time: ownership is decided only by acquire, extend and release (OB-70).
+/// time: ownership is decided only by acquire, extend and release.
 /// </summary>
 public sealed class Inventory : IReadOnlyCollection<LeaseEntry>
 {

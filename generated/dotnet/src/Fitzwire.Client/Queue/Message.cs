@@ -112,9 +112,9 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
     /// </summary>
     /// <remarks>
     /// It fails if the delivery has an outcome or the reservation has ended. In a handler, a transient error or a lost
-    /// connection is no failure: the text is dropped, and the event <c>fitz.queue.request_failed</c> reports it.
+    /// connection is no failure: the report is dropped, and the event <c>fitz.queue.request_failed</c> reports it.
     /// </remarks>
-    /// <param name="text">Any text. It is cut to 256 bytes of UTF-8 (<c>queue_progress_bytes_max</c>).</param>
+    /// <param name="text">The report, which is cut to 256 bytes of UTF-8 (<c>queue_progress_bytes_max</c>).</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public virtual Task ProgressAsync(string text, CancellationToken cancellationToken = default) =>
         Job?.ProgressAsync(text, cancellationToken)

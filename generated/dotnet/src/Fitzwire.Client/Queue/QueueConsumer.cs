@@ -48,7 +48,7 @@ public class QueueConsumer : IAsyncDisposable
     /// <summary>
     /// Ends the consumer in order: it reserves nothing more, and releases prefetched messages, and waits until its
     /// handlers have returned and their outcomes are stored. It then ends like <see cref="WaitAsync"/>. When the caller
-    /// cancels, the handlers go on until <see cref="Close"/>. A handler that awaits it waits for itself.
+    /// cancels, the handlers keep running until <see cref="Close"/>. A handler that awaits it waits for itself.
     /// </summary>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default)
     {

@@ -35,7 +35,7 @@ public partial class ScheduleClient
 
     /// <summary>
     /// Returns the occurrences whose routes match a selector such as <c>schedule://acme/**</c>, with the payload as the
-    /// body. The subscription is restored and has gaps, like one to notices; what is missed does not come again.
+    /// body. The subscription is restored and has gaps, like one to notices; missed occurrences are not redelivered.
     /// </summary>
     public virtual Task<NoticeSubscription> SubscribeAsync(
         string selector, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>

@@ -13,7 +13,7 @@ public enum RecordVerdict
     /// <summary>The SDK does not know its type.</summary>
     Ignore,
 
-    /// <summary>It has a mistake.</summary>
+    /// <summary>The record is malformed.</summary>
     Reject,
 }
 
@@ -26,13 +26,13 @@ public sealed record RecordReading
     /// <summary>The record that the SDK writes for what it has read.</summary>
     public byte[]? Written { get; init; }
 
-    /// <summary>Where the mistake is, as far as known.</summary>
+    /// <summary>The offset of the malformed part, if it is known.</summary>
     public int? Offset { get; init; }
 
-    /// <summary>Number of the code of a refusal.</summary>
+    /// <summary>The numeric code of an error response.</summary>
     public uint? Code { get; init; }
 
-    /// <summary>Text of a refusal.</summary>
+    /// <summary>The message of an error response.</summary>
     public string? Text { get; init; }
 
     /// <summary>Reads a record that a client gets or sends.</summary>

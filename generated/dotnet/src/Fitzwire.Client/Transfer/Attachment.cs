@@ -6,7 +6,7 @@ namespace Fitzwire;
 /// Names a payload of any size that the broker holds. <see cref="FitzClient.UploadAsync"/> returns one, and a message,
 /// value, record or call can carry one.
 /// </summary>
-/// <param name="Id">32 lower-case hex digits, which permit reading the payload within the family.</param>
+/// <param name="Id">32 lower-case hex digits, which permit reading the payload within the tenant.</param>
 /// <param name="Size">The length in bytes. It is 0 for the upload of a call, whose length is not known yet.</param>
 public sealed record Attachment(string Id, ulong Size)
 {

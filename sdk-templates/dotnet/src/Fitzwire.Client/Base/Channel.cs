@@ -4,8 +4,8 @@ namespace Fitzwire;
 
 /// <summary>
 /// A raw subscription: it returns everything that happens, and ends with a <see cref="SubscriptionLostException"/> when
-/// something may have been missed. It is not restored (L-75). A loop that is left or cancelled consumes nothing more:
-/// the next one goes on there.
+/// something may have been missed. It is not restored. A loop that is left or cancelled consumes nothing more, and the
+/// next loop continues with the following item.
 /// </summary>
 public class Subscription<T> : IAsyncEnumerable<T>, IAsyncDisposable, IDisposable
 {

@@ -50,7 +50,7 @@ public sealed class Commit
             IfVersion = options?.IfVersion,
         });
 
-    /// <summary>Puts a text as UTF-8.</summary>
+    /// <summary>Puts a string as UTF-8.</summary>
     public Commit Put(string route, KvKey key, string value, CommitPutOptions? options = null) =>
         Put(route, key, Encoding.UTF8.GetBytes(value), options);
 
@@ -64,7 +64,7 @@ public sealed class Commit
             Ttl = Writing.TtlMs(options?.Checked().Ttl),
         });
 
-    /// <summary>Inserts a text as UTF-8.</summary>
+    /// <summary>Inserts a string as UTF-8.</summary>
     public Commit Insert(string route, KvKey key, string value, CommitInsertOptions? options = null) =>
         Insert(route, key, Encoding.UTF8.GetBytes(value), options);
 

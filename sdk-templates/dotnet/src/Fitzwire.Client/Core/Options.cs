@@ -16,9 +16,9 @@ public sealed class FitzClientOptions
     /// TLS variable of the CLI such as FITZ_CA_FILE, is set.
     /// </para>
     /// <para>
-    /// <c>unix:///path</c> is a Unix socket. <c>fitzs://sha256:HEX@host:port</c> pins the broker's key, in place of a
-    /// CA. The nodes of a cluster are several addresses separated by commas. Every IP address of every name is tried.
-    /// On Windows, <c>pipe://NAME</c> is a named pipe.
+    /// <c>unix:///path</c> is a Unix socket. <c>fitzs://sha256:HEX@host:port</c> pins the broker's key, instead of
+    /// trusting a CA. The nodes of a cluster are several addresses separated by commas. Every IP address of every name
+    /// is tried. On Windows, <c>pipe://NAME</c> is a named pipe.
     /// </para>
     /// </summary>
     public string? Url { get; set; }
@@ -32,15 +32,15 @@ public sealed class FitzClientOptions
     public string? Token { get; set; }
 
     /// <summary>
-    /// File that holds the token of each session, in place of <see cref="Token"/>. White space around it does not
-    /// count. Without any token option, the default is the environment variable FITZ_TOKEN_FILE.
+    /// The file from which each session's token is read, as an alternative to <see cref="Token"/>. White space around
+    /// it does not count. Without any token option, the default is the environment variable FITZ_TOKEN_FILE.
     /// </summary>
     public string? TokenFile { get; set; }
 
     /// <summary>
-    /// Returns the token of the next session, in place of <see cref="Token"/>. It is asked before an attempt to
-    /// connect and before the session's JWT expires, never twice at a time. Its cancellation token is cancelled after
-    /// the connect timeout.
+    /// Returns the token of the next session, as an alternative to <see cref="Token"/>. It is asked before an attempt
+    /// to connect and before the session's JWT expires, never twice at a time. Its cancellation token is cancelled
+    /// after the connect timeout.
     /// </summary>
     public Func<CancellationToken, Task<string>>? TokenSource { get; set; }
 
@@ -54,7 +54,7 @@ public sealed class FitzClientOptions
     public string? ServiceName { get; set; }
 
     /// <summary>
-    /// Go on trying to connect until the caller cancels, for programs that may start before their broker.
+    /// Keeps trying to connect until the caller cancels. Set it in programs that may start before their broker.
     /// </summary>
     public bool WaitForBroker { get; set; }
 
@@ -75,7 +75,7 @@ public sealed class FitzClientOptions
     /// <summary>For one attempt to connect.</summary>
     public TimeSpan ConnectTimeout { get; set; } = Defaults.ConnectTimeout;
 
-    /// <summary>For one request, time to wait in line for a lease not counted.</summary>
+    /// <summary>How long one request may take. The time spent waiting for a lease does not count.</summary>
     public TimeSpan RequestTimeout { get; set; } = Defaults.RequestTimeout;
 
     /// <summary>For closing the client, the release of its leases included.</summary>

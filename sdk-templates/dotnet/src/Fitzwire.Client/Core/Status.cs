@@ -19,8 +19,8 @@ public sealed record ConnStatus
     public string? BrokerLifetime { get; init; }
 
     /// <summary>
-    /// Changes that a reader of <see cref="FitzClient.StatusChangesAsync"/> has missed before this one, because it was
-    /// behind.
+    /// The number of changes that a reader of <see cref="FitzClient.StatusChangesAsync"/> has missed before this one,
+    /// because it read too slowly.
     /// </summary>
     public long Missed { get; init; }
 }

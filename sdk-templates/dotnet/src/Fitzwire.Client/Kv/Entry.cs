@@ -66,7 +66,7 @@ public partial class KvClient
             : WriteAsync(KvVerb.Put, route, key, copy, Plain(options), cancellationToken);
     }
 
-    /// <summary>Puts a text as UTF-8.</summary>
+    /// <summary>Puts a string as UTF-8.</summary>
     public virtual Task PutAsync(
         string route,
         KvKey key,
@@ -84,7 +84,7 @@ public partial class KvClient
         CancellationToken cancellationToken = default) =>
         WriteAsync(KvVerb.Put, route, key, value.ToArray(), options ?? new(), cancellationToken);
 
-    /// <summary>Sets a text as UTF-8.</summary>
+    /// <summary>Sets a string as UTF-8.</summary>
     public virtual Task<ulong> SetAsync(
         string route,
         KvKey key,
@@ -107,7 +107,7 @@ public partial class KvClient
             : WriteAsync(KvVerb.Insert, route, key, copy, Plain(options), cancellationToken);
     }
 
-    /// <summary>Inserts a text as UTF-8.</summary>
+    /// <summary>Inserts a string as UTF-8.</summary>
     public virtual Task InsertAsync(
         string route,
         KvKey key,

@@ -62,7 +62,7 @@ public class HeldKey : IAsyncDisposable
         Hold.Engine.OperationAsync(
             Operations.KvPut, Route, () => Hold.SetValueAsync(value.ToArray(), cancellationToken));
 
-    /// <summary>Sets a text as the value, in UTF-8.</summary>
+    /// <summary>Sets the value to a string, encoded as UTF-8.</summary>
     public virtual Task SetValueAsync(string value, CancellationToken cancellationToken = default) =>
         SetValueAsync(Encoding.UTF8.GetBytes(value), cancellationToken);
 
@@ -93,7 +93,7 @@ public partial class KvClient
     /// <param name="key">The key.</param>
     /// <param name="value">The value, which is copied at once. With route and key it must fit 64 KiB.</param>
     /// <param name="ttl">
-    /// How long the key outlasts a holder that has died, from 1 second to 1 hour (<c>kv_hold_ms_max</c>). The hold
+    /// How long the key outlasts a holder that has crashed, from 1 second to 1 hour (<c>kv_hold_ms_max</c>). The hold
     /// survives an outage that is shorter than its remaining time.
     /// </param>
     /// <param name="options">The options, or null for the defaults.</param>
@@ -111,7 +111,7 @@ public partial class KvClient
             return new HeldKey(await Engine.State<Holds>().Track(attempt.RunAsync(cancellationToken)));
         });
 
-    /// <summary>Holds a key with a text as UTF-8.</summary>
+    /// <summary>Holds a key whose value is a string, encoded as UTF-8.</summary>
     public virtual Task<HeldKey> HoldAsync(
         string route,
         KvKey key,

@@ -1,5 +1,3 @@
-using Fitzwire.Wire;
-
 namespace Fitzwire;
 
 /// <summary>The value of a key with its version.</summary>

@@ -26,8 +26,7 @@ internal readonly record struct ScannedPair(KvKey Key, byte[] Inline, Files File
 /// <summary>A transaction while its function runs. Its operations run in the order of their calls.</summary>
 /// <remarks>
 /// Puts and deletes return when the request is sent, so that many of them cost one round trip. When a write fails, the
-/// operations behind it and the transaction fail with its error, and nothing is committed (K-32). Values are copied at
-/// once.
+/// operations after it and the transaction fail with its error, and nothing is committed. Values are copied at once.
 /// </remarks>
 public class KvTransaction
 {
@@ -85,7 +84,7 @@ public class KvTransaction
         KvKey key, ReadOnlyMemory<byte> value, TimeSpan ttl, CancellationToken cancellationToken = default) =>
         WriteAsync(key, value, null, ttl, cancellationToken);
 
-    /// <summary>Puts a text as UTF-8, with a time to live.</summary>
+    /// <summary>Puts a string as UTF-8, with a time to live.</summary>
     public virtual Task PutWithTtlAsync(
         KvKey key, string value, TimeSpan ttl, CancellationToken cancellationToken = default) =>
         PutWithTtlAsync(key, Encoding.UTF8.GetBytes(value), ttl, cancellationToken);
@@ -117,19 +116,19 @@ public class KvTransaction
         return write(ms);
     }
 
-    /// <summary>Puts a text as UTF-8.</summary>
+    /// <summary>Puts a string as UTF-8.</summary>
     public virtual Task PutAsync(KvKey key, string value, CancellationToken cancellationToken = default) =>
         PutAsync(key, Encoding.UTF8.GetBytes(value), cancellationToken);
 
     /// <summary>
-    /// Sets the value of a key that is absent. Otherwise it fails with <c>kv.key_exists</c>, and the transaction goes
-    /// on.
+    /// Sets the value of a key that is absent. Otherwise it fails with <c>kv.key_exists</c>, and the transaction
+    /// continues.
     /// </summary>
     public virtual Task InsertAsync(
         KvKey key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
         InsertWithTtlAsync(key, value, default, cancellationToken);
 
-    /// <summary>Inserts a text as UTF-8.</summary>
+    /// <summary>Inserts a string as UTF-8.</summary>
     public virtual Task InsertAsync(KvKey key, string value, CancellationToken cancellationToken = default) =>
         InsertAsync(key, Encoding.UTF8.GetBytes(value), cancellationToken);
 
@@ -140,7 +139,7 @@ public class KvTransaction
             new() { Tx = _id, Route = Route, Key = key.ToArray(), Value = value.ToArray(), Ttl = ms },
             cancellationToken));
 
-    /// <summary>Inserts a text as UTF-8, with a time to live.</summary>
+    /// <summary>Inserts a string as UTF-8, with a time to live.</summary>
     public virtual Task InsertWithTtlAsync(
         KvKey key, string value, TimeSpan ttl, CancellationToken cancellationToken = default) =>
         InsertWithTtlAsync(key, Encoding.UTF8.GetBytes(value), ttl, cancellationToken);
@@ -150,7 +149,10 @@ public class KvTransaction
         Transaction.WriteAsync(
             Operations.KvDelete, new() { Tx = _id, Route = Route, Key = key.ToArray() }, cancellationToken);
 
-    /// <summary>Removes the keys from one on and below another. The broker refuses an empty range.</summary>
+    /// <summary>
+    /// Removes the keys from <paramref name="start"/> up to, but not including, <paramref name="below"/>. The broker
+    /// rejects an empty range.
+    /// </summary>
     public virtual Task DeleteRangeAsync(KvKey start, KvKey below, CancellationToken cancellationToken = default) =>
         Transaction.WriteAsync(
             Operations.KvDeleteRange,

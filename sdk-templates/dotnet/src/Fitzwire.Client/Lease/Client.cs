@@ -6,7 +6,7 @@ namespace Fitzwire;
 /// <summary>How to take a lease.</summary>
 public sealed record AcquireOptions
 {
-    /// <summary>How long to wait in line while another owner holds, in whole seconds.</summary>
+    /// <summary>How long to wait while another owner holds the lease, in whole seconds.</summary>
     public TimeSpan Wait { get; init; } = Defaults.AcquireWait;
 
     /// <summary>Logical owner; the default is that of the client.</summary>
@@ -37,13 +37,13 @@ public partial class LeaseClient
     ];
 
     /// <summary>
-    /// Takes the lease of a concrete route for a time in whole seconds, and waits in line while another owner holds it.
-    /// When the caller cancels, no lease is left behind.
+    /// Takes the lease of a concrete route for a time in whole seconds, and waits while another owner holds it. When
+    /// the caller cancels, no lease is left behind.
     /// </summary>
     /// <remarks>
     /// Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
-    /// released or lost (L-99). A wait of more than 30 s is served by asking again, which keeps the place in
-    /// the wait queue (L-101).
+    /// released or lost. A wait of more than 30 s is served by asking again, which keeps the caller's position in the
+    /// wait queue.
     /// <para>
     /// While the broker stops in order, an acquire waits for the next session. Inside a body of
     /// <see cref="RunAsync{T}"/> that the stop has cancelled, it throws <see cref="ConnectionDrainingException"/>
@@ -108,12 +108,12 @@ public partial class LeaseClient
     /// <summary>
     /// Takes the lease, calls the body with a token that is cancelled when the lease ends or the caller cancels, and
     /// releases the lease when the body has ended. It throws what the body throws, or <see cref="LeaseLostException"/>
-    /// when the lease was lost and the body has no error of its own (L-105, L-106).
+    /// when the lease was lost and the body has no error of its own.
     /// </summary>
     /// <remarks>
     /// A drain or a close of the client cancels the body, for which the lease is then lost with the reason
-    /// <see cref="LeaseLostReason.ClientClosed"/>. The lease is still renewed, so nobody else gets it before the body
-    /// has returned or the shutdown's time is up. From then on this method throws
+    /// <see cref="LeaseLostReason.ClientClosed"/>. The lease is still renewed, so no other owner gets it before the
+    /// body has returned or the shutdown's time is up. From then on this method throws
     /// <see cref="ConnectionClosedException"/> and starts no body.
     /// <para>
     /// A broker that stops in order cancels the body too. The client keeps the lease and its session until the body has
@@ -215,7 +215,7 @@ public partial class LeaseClient
 
     /// <summary>
     /// Starts an observer, which lives until it is disposed. It waits for nothing: a bad selector or option throws
-    /// here, a selector that the broker refuses is reported by <see cref="InventoryObserver.ReadyAsync"/>.
+    /// here, and a selector that the broker rejects is reported by <see cref="InventoryObserver.ReadyAsync"/>.
     /// </summary>
     public virtual InventoryObserver Observe(string selector, ObserveOptions? options = null) =>
         new(Engine.Loop.Do(() => new Observer(Engine, selector, options ?? new())));

@@ -3,8 +3,8 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>
-/// A lease that is held. It comes only from an acquire (L-94) and renews itself until it is released or lost. Its
-/// members look at the clock before they answer (L-104), and can be used by any thread.
+/// A lease that is held. It comes only from an acquire and renews itself until it is released or lost. Its members look
+/// at the clock before they answer, and can be used by any thread.
 /// </summary>
 public class Lease : IAsyncDisposable
 {
@@ -33,8 +33,8 @@ public class Lease : IAsyncDisposable
     public virtual string OwnerId => Held.Key.Owner;
 
     /// <summary>
-    /// A number that grows with every grant of the route, also across broker restarts. A resource that refuses
-    /// smaller ones than it has seen is safe from holders that do not know yet that they lost the lease.
+    /// A number that grows each time the route's lease is acquired, also across broker restarts. A resource that
+    /// rejects smaller numbers than it has seen is safe from holders that do not know yet that they lost the lease.
     /// </summary>
     public virtual ulong FencingToken => Look(held => held.Token);
 
@@ -50,9 +50,9 @@ public class Lease : IAsyncDisposable
     public virtual TimeSpan Remaining => Look(held => held.Remaining);
 
     /// <summary>
-    /// Is cancelled when the lease is lost or released. That is before the broker can give the lease to somebody else
+    /// Is cancelled when the lease is lost or released. That is before the broker can give the lease to another owner
     /// because the ttl is over or because it has heard nothing of the session for too long, and never waits for the
-    /// network (L-95, L-96).
+    /// network.
     /// </summary>
     /// <remarks>
     /// Once this has been read, a drain or a close of the client cancels the token and keeps the lease until you
@@ -105,8 +105,8 @@ public class Lease : IAsyncDisposable
 
     /// <summary>
     /// Ends the lease. It has ended here at once, and the task waits for the answer of the broker; when the caller
-    /// cancels first, the release goes on. A lease that is released or lost already needs nothing (L-107), unless it
-    /// was lost to a shutdown of the client or the broker, which waits for this call.
+    /// cancels first, the release continues. A lease that is released or lost already needs nothing, unless it was lost
+    /// to a shutdown of the client or the broker, which waits for this call.
     /// </summary>
     public virtual Task ReleaseAsync(CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(Operations.LeaseRelease, Route, async () =>

@@ -1,5 +1,3 @@
-using Fitzwire.Wire;
-
 namespace Fitzwire;
 
 /// <summary>The state of an observer at one moment.</summary>
@@ -42,8 +40,8 @@ public sealed record ObserverStatus
     public long Dropped { get; init; }
 
     /// <summary>
-    /// Changes that a reader of <see cref="InventoryObserver.StatusChangesAsync"/> has missed before this one, because
-    /// it was behind.
+    /// The number of changes that a reader of <see cref="InventoryObserver.StatusChangesAsync"/> has missed before this
+    /// one, because it read too slowly.
     /// </summary>
     public long Missed { get; init; }
 }
@@ -80,7 +78,7 @@ public abstract record InventoryChange
 /// <summary>
 /// Keeps an inventory of the leases that match a selector: it subscribes, lists once, and applies every change from
 /// then on. After every gap (a lost connection, a restart of the broker, a registration that the broker has ended) the
-/// inventory is stale until a new listing is complete; nothing is replayed (OB-71 to OB-74).
+/// inventory is stale until a new listing is complete; nothing is replayed.
 /// </summary>
 public class InventoryObserver : IAsyncDisposable, IDisposable
 {
@@ -115,14 +113,14 @@ public class InventoryObserver : IAsyncDisposable, IDisposable
     /// <summary>
     /// Returns what changes, beginning with a reset to the current inventory as soon as there is one. Every loop gets
     /// every change; one that falls behind loses what it has not read and gets a reset instead. The loop ends when the
-    /// observer is disposed, and throws when the observer has ended by itself.
+    /// observer is disposed, and throws when the observer has failed.
     /// </summary>
     public virtual IAsyncEnumerable<InventoryChange> ChangesAsync(CancellationToken cancellationToken = default) =>
         Observer.ChangesAsync(cancellationToken);
 
     /// <summary>
     /// Waits for the first complete inventory. Throws the reason for which the observer has ended; when the caller
-    /// cancels, the observer goes on.
+    /// cancels, the observer keeps running.
     /// </summary>
     public virtual Task ReadyAsync(CancellationToken cancellationToken = default) =>
         Loop.CallAsync(() => Observer.ListedAsync(1, cancellationToken));

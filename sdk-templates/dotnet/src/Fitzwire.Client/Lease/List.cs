@@ -5,17 +5,17 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>
-/// One held lease in a listing, a change or an inventory. It is data: nothing leads from it to a lease that is held
-/// here (L-94).
+/// One held lease in a listing, a change or an inventory. It only describes the lease, and cannot be used to extend or
+/// release it.
 /// </summary>
 public sealed partial record LeaseEntry
 {
     /// <summary>
-    /// Equal for all leases of one live session and different for every other one. It means nothing else (L-13).
+    /// An opaque value that is equal for all leases of one live session, and differs between sessions.
     /// </summary>
     public string HolderIncarnation { get; init; } = "";
 
-    /// <summary>Wall clock of the broker at the grant.</summary>
+    /// <summary>When the lease was acquired, by the broker's clock.</summary>
     public DateTimeOffset AcquiredAt { get; init; }
 
     /// <summary>What was left of the ttl when the broker sent it, or when the inventory was taken.</summary>
@@ -47,7 +47,7 @@ public sealed record LeaseChange
     public required string Route { get; init; }
 
     /// <summary>
-    /// Of the family since this change: the order of changes within one lifetime of the broker (LI-02).
+    /// The revision of the tenant's leases after this change. It orders changes within one lifetime of the broker.
     /// </summary>
     public ulong Revision { get; init; }
 
@@ -65,7 +65,8 @@ public sealed record LeaseChange
 }
 
 /// <summary>
-/// Where a listing goes on. It belongs to the session, the selector and the snapshot of its listing, and soon ends.
+/// The position at which a listing continues. It belongs to the session, the selector and the snapshot of its listing,
+/// and expires soon.
 /// </summary>
 public sealed class Cursor
 {
@@ -85,7 +86,7 @@ internal sealed record LeasePage(IReadOnlyList<LeaseEntry> Items, Cursor? Cursor
 
 /// <summary>
 /// A listing that has not begun: every loop over it, or over its pages, is a listing of its own, out of one snapshot. A
-/// listing that fails never starts again by itself (L-69).
+/// listing that fails is never restarted automatically.
 /// </summary>
 public class Pager<T> : IAsyncEnumerable<T>
 {

@@ -30,13 +30,15 @@ public sealed class Selector
         }
     }
 
-    /// <summary>Returns the text that was parsed, so that every call takes a selector, too.</summary>
+    /// <summary>Returns the string that was parsed, so that every call takes a selector, too.</summary>
     public static implicit operator string(Selector selector) => selector.ToString();
 
-    /// <summary>The text that was parsed. It is the identity of a subscription and never rewritten .</summary>
+    /// <summary>Returns the string that was parsed. It identifies a subscription, and is never rewritten.</summary>
     public override string ToString() => _pattern.Text;
 
-    /// <summary>Whether a concrete route is one of those that are selected. A text that is no route is not.</summary>
+    /// <summary>
+    /// Returns whether the selector matches a concrete route. A string that is not a valid route never matches.
+    /// </summary>
     public bool Matches(string route)
     {
         try

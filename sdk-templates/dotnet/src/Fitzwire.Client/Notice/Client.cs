@@ -3,10 +3,12 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>Publishes that the broker has refused.</summary>
-/// <param name="Route">Empty when the broker has not named it, or when too many routes were refused (N-13).</param>
-/// <param name="Code">Why, for example <see cref="ErrorCodes.NoticeUnauthorized"/>.</param>
-/// <param name="Count">How many.</param>
+/// <summary>Reports published notices that the broker has rejected.</summary>
+/// <param name="Route">
+/// Their route. It is empty when the broker has not named it, or when too many routes were rejected.
+/// </param>
+/// <param name="Code">The error code, for example <see cref="ErrorCodes.NoticeUnauthorized"/>.</param>
+/// <param name="Count">How many notices were rejected.</param>
 public sealed record NoticeRefusal(string Route, string Code, long Count);
 
 /// <summary>Publishes and subscribes. Notices are live: delivered at most once, and never stored.</summary>
@@ -47,13 +49,14 @@ public partial class NoticeClient
     ];
 
     /// <summary>
-    /// Hands a notice to the session. It does not wait for the broker, unless that is far behind;
+    /// Hands a notice to the session. It does not wait for the broker, unless much sent data is still unconfirmed;
     /// <see cref="FlushAsync"/> reports whether it took the notice.
     /// </summary>
     /// <remarks>
     /// The body is copied at once. Notices are sent in the order of their calls, and never twice. That of a call which
     /// fails or is cancelled is not sent. A notice that the broker rejects is logged. If a permission was missing, the
-    /// next publish to that route throws <see cref="UnauthorizedException"/>, unless a flush has reported it.
+    /// next publish to that route throws <see cref="UnauthorizedException"/>, unless <see cref="FlushAsync"/> has
+    /// reported it.
     /// </remarks>
     public virtual Task PublishAsync(
         string route, ReadOnlyMemory<byte> body, CancellationToken cancellationToken = default) =>
@@ -63,14 +66,14 @@ public partial class NoticeClient
             return default(Nothing);
         }));
 
-    /// <summary>Publishes a text as UTF-8. Half of a surrogate pair becomes U+FFFD.</summary>
+    /// <summary>Publishes a string as UTF-8. Half of a surrogate pair becomes U+FFFD.</summary>
     public virtual Task PublishAsync(string route, string body, CancellationToken cancellationToken = default) =>
         PublishAsync(route, Encoding.UTF8.GetBytes(body), cancellationToken);
 
     /// <summary>
-    /// Waits until the broker has taken or refused every notice that was published before, and returns the refusals
-    /// since the last flush. It fails once with <c>conn.lost</c> when a session has ended before that was known. A
-    /// flush that fails keeps the refusals for the next.
+    /// Waits until the broker has accepted or rejected every notice that was published before, and returns the
+    /// rejections since the last call. It fails once with <c>conn.lost</c> when a session has ended before that was
+    /// known. A call that fails keeps the rejections for the next call.
     /// </summary>
     public virtual Task<IReadOnlyList<NoticeRefusal>> FlushAsync(CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(
@@ -78,8 +81,8 @@ public partial class NoticeClient
 
     /// <summary>Returns the notices whose routes match a pattern such as <c>notice://acme/**</c>.</summary>
     /// <remarks>
-    /// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
-    /// itself. Both leave a <see cref="NoticeGap"/>. What the broker drops for a slow connection is a gap too.
+    /// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription is restored
+    /// automatically. Both leave a <see cref="NoticeGap"/>. What the broker drops for a slow connection is a gap too.
     /// </remarks>
     public virtual Task<NoticeSubscription> SubscribeAsync(
         string pattern, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>

@@ -77,7 +77,7 @@ public class Outbox
     public virtual Task<ulong> PutAsync(ReadOnlyMemory<byte> body, CancellationToken cancellationToken = default) =>
         PutEntryAsync(new(body), cancellationToken);
 
-    /// <summary>Puts a text as UTF-8.</summary>
+    /// <summary>Puts a string as UTF-8.</summary>
     public virtual Task<ulong> PutAsync(string body, CancellationToken cancellationToken = default) =>
         PutAsync(Encoding.UTF8.GetBytes(body), cancellationToken);
 

@@ -4,9 +4,9 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>
-/// Marks the error of a step's function as final, so that no other try follows, also if another exception wraps it. If
-/// the step's failure then escapes the handler, the job becomes a dead letter. The name of a subclass becomes the
-/// failure's <see cref="StepFailedException.ErrorType"/>.
+/// Makes the error of a step's function final, so that no other try follows, also if another exception wraps it. If the
+/// step's failure then escapes the handler, the job becomes a dead letter. The name of a subclass becomes the failure's
+/// <see cref="StepFailedException.ErrorType"/>.
 /// </summary>
 /// <param name="message">The failure's <see cref="StepFailedException.Reason"/>.</param>
 /// <param name="innerException">The cause, for logs.</param>

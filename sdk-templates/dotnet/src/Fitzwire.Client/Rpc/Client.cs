@@ -67,18 +67,18 @@ public partial class RpcClient
         return answer.ToArray();
     }
 
-    /// <summary>Calls with a text as UTF-8.</summary>
+    /// <summary>Calls with a string as the body, encoded as UTF-8.</summary>
     public virtual Task<byte[]> CallAsync(
         string route, string body, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         CallAsync(route, Encoding.UTF8.GetBytes(body), options, cancellationToken);
 
     /// <summary>
-    /// Returns the frames of an answer as they come; a failure is thrown behind them. Every loop over the result is one
+    /// Returns the frames of an answer as they come; a failure is thrown after them. Every loop over the result is one
     /// call, and leaving the loop cancels it.
     /// </summary>
     /// <remarks>
-    /// Only large frames and uploads slow the worker down. A loop that falls far behind other frames fails with
-    /// <c>request.overload</c>, and the broker fails a call whose connection is too slow for them (P-19).
+    /// Only large frames and uploads slow the worker down. A loop that reads other frames too slowly fails with
+    /// <c>request.overload</c>, and the broker fails a call whose connection is too slow for them.
     /// </remarks>
     public virtual IAsyncEnumerable<byte[]> StreamAsync(
         string route,
@@ -87,7 +87,7 @@ public partial class RpcClient
         CancellationToken cancellationToken = default) =>
         FramesAsync(route, body.ToArray(), options, cancellationToken);
 
-    /// <summary>Returns the frames of the answer to a text as UTF-8.</summary>
+    /// <summary>Returns the frames of the answer to a string, which is sent as UTF-8.</summary>
     public virtual IAsyncEnumerable<byte[]> StreamAsync(
         string route, string body, CallOptions? options = null, CancellationToken cancellationToken = default) =>
         StreamAsync(route, Encoding.UTF8.GetBytes(body), options, cancellationToken);

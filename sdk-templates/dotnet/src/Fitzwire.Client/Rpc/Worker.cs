@@ -38,8 +38,8 @@ public sealed class RpcRequest(
     internal Invocation? Invocation { get; init; }
 
     /// <summary>
-    /// Sends a frame of the answer ahead of the result. It waits while the broker is far behind, but never for the
-    /// caller (P-19).
+    /// Sends a frame of the answer ahead of the result. It waits while the broker has yet to confirm much of the sent
+    /// data, but never for the caller.
     /// </summary>
     /// <remarks>
     /// The body is copied at once, and frames are sent in the order of their calls. That of a call which fails or is
@@ -50,7 +50,7 @@ public sealed class RpcRequest(
     public Task SendAsync(ReadOnlyMemory<byte> body, CancellationToken cancellationToken = default) =>
         send(body, cancellationToken);
 
-    /// <summary>Sends a text as UTF-8.</summary>
+    /// <summary>Sends a string as UTF-8.</summary>
     public Task SendAsync(string body, CancellationToken cancellationToken = default) =>
         send(Encoding.UTF8.GetBytes(body), cancellationToken);
 
@@ -80,7 +80,7 @@ public class RpcWorker : IAsyncDisposable
 
     /// <summary>
     /// Ends the worker in order: it gets no new calls, and those that it has are finished. When the caller cancels, the
-    /// handlers go on until <see cref="Close"/>. A handler that awaits it waits for itself. It throws
+    /// handlers keep running until <see cref="Close"/>. A handler that awaits it waits for itself. It throws
     /// <see cref="AuthException"/> if the worker has stopped because its client's fixed JWT has expired.
     /// </summary>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>

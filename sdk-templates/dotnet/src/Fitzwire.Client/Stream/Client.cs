@@ -6,7 +6,7 @@ namespace Fitzwire;
 /// <param name="Body">The content.</param>
 public sealed record StreamEntry(ReadOnlyMemory<byte> Body)
 {
-    /// <summary>What is stored beside the content.</summary>
+    /// <summary>Bytes that are stored alongside the body.</summary>
     public ReadOnlyMemory<byte> Metadata { get; init; }
 
     /// <summary>What the filters of reads and consumers look at.</summary>
@@ -68,9 +68,9 @@ public partial class StreamClient
     /// the next offset. The entries are copied at once.
     /// </summary>
     /// <remarks>
-    /// A log has one writer at a time: the call waits for its turn, at most for the request timeout. After an exception
-    /// with the outcome unknown, and after a cancellation, the records may have been stored. After any other they were
-    /// not.
+    /// A log has one writer at a time: the call waits for earlier ones, at most for the request timeout. After an
+    /// exception with the outcome unknown, and after a cancellation, the records may have been stored. After any other
+    /// they were not.
     /// </remarks>
     public virtual Task<ulong> AppendAsync(
         string route,
@@ -196,7 +196,7 @@ public partial class StreamClient
         new(this, route, offset, options);
 
     /// <summary>
-    /// Returns a reader that ends behind the last record of the logs that match a selector such as
+    /// Returns a reader that ends after the last record of the logs that match a selector such as
     /// <c>stream://acme/orders/*</c>. Nothing is checked or sent before its loop.
     /// </summary>
     public virtual FitzStreamReader Read(string selector, ReadOptions? options = null) =>

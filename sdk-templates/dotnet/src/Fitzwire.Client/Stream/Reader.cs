@@ -42,7 +42,7 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
     /// <summary>The other parts of the cursor, whose string is only made when it is asked for.</summary>
     internal (ulong DataId, string Selector) Origin { get; private init; }
 
-    /// <summary>What was stored beside the content.</summary>
+    /// <summary>The bytes that were stored alongside the body.</summary>
     public ReadOnlyMemory<byte> Metadata { get; init; }
 
     /// <summary>Wall clock of the broker at the commit.</summary>
@@ -89,7 +89,7 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
 }
 
 /// <summary>
-/// Reads the logs of a selector in one order (S-61, S-62). It runs one loop at a time; the next one goes on at its
+/// Reads the logs of a selector in one order. It runs one loop at a time, and the next loop continues at the reader's
 /// position.
 /// </summary>
 public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
@@ -136,8 +136,9 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
         : new StreamCursor(DataId ?? 0, Position).Text(_selector);
 
     /// <summary>
-    /// Where the reader goes on: behind the last record that it has returned, and behind what it has passed over since.
-    /// It is valid as <see cref="ReadOptions.From"/> of the same selector for as long as <see cref="DataId"/> is.
+    /// The position at which the reader continues: after the last record that it has returned, and after any that it
+    /// has skipped since. It is valid as <see cref="ReadOptions.From"/> of the same selector for as long as
+    /// <see cref="DataId"/> is.
     /// </summary>
     public virtual ulong Position => Volatile.Read(ref _position);
 

@@ -47,7 +47,7 @@ public sealed class ManualTime : TimeProvider, IHasLoop
 
     /// <summary>
     /// Moves the clock forward. Timers that become due are called before it returns, in the order of their instants,
-    /// each while the clock is at its instant. What waits for them goes on after it has returned.
+    /// each while the clock is at its instant. Code that awaits them continues after it has returned.
     /// </summary>
     public void Advance(TimeSpan time) => Loop.Do(() =>
     {

@@ -66,7 +66,7 @@ public sealed class TypedStream<T>
     /// <summary>
     /// Is <see cref="StreamClient.ConsumeAsync"/> with a handler that also gets the decoded record. A record that does
     /// not decode fails as in <see cref="TypedQueue{TJob}.ConsumeAsync"/>, and meanwhile holds up the records that are
-    /// ordered behind it.
+    /// ordered after it.
     /// </summary>
     public Task<QueueConsumer> ConsumeAsync(
         string queue,
