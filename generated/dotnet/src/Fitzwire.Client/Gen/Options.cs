@@ -87,20 +87,20 @@ public sealed record StreamConsumeOptions
     public DateTimeOffset? Since { get; init; }
 
     /// <summary>
-    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
-    /// (stream_filter_values_max). The default is empty.
+    /// Only records whose type is one of these make a job. It holds at most 256 items (stream_filter_values_max). The
+    /// default is empty.
     /// </summary>
     public IReadOnlyList<string> Types { get; init; } = [];
 
     /// <summary>
-    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
-    /// The default is empty.
+    /// Records whose type is one of these make no job. It holds at most 64 items (stream_filter_clauses_max). The
+    /// default is empty.
     /// </summary>
     public IReadOnlyList<string> ExceptTypes { get; init; } = [];
 
     /// <summary>
-    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
-    /// (stream_discriminator_bytes_max). The default is empty.
+    /// Only records whose type starts with this make a job. The limit is 512 bytes (stream_discriminator_bytes_max).
+    /// The default is empty.
     /// </summary>
     public string TypePrefix { get; init; } = "";
 

@@ -81,7 +81,7 @@ public partial class StreamClient
         CancellationToken cancellationToken = default) =>
         AppendAsync(route, entries, options, null, cancellationToken);
 
-    /// <summary>Appends in one request, or in an append session if the records do not fit one (S-60).</summary>
+    /// <summary>Appends in one request, or in an append session if the records do not fit one.</summary>
     internal Task<ulong> AppendAsync(
         string route,
         IReadOnlyList<StreamEntry> entries,
@@ -89,7 +89,7 @@ public partial class StreamClient
         ulong? expected,
         CancellationToken cancellationToken)
     {
-        var batch = new StreamAppendBatchRequest
+        var batch = new StreamAppendBatchRequest // S-60
         {
             Route = route,
             Records = [.. entries.Select(Copy)],

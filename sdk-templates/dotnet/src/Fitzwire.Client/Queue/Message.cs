@@ -137,8 +137,11 @@ public partial class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> b
         string reason, RetryOptions? options = null, CancellationToken cancellationToken = default) =>
         SettleAsync(() => RetryOf(reason, options ?? new()), cancellationToken);
 
-    private static Verdict RetryOf(string reason, RetryOptions options) =>
-        Verdict.Retry(reason, options.Checked().Delay) with { IsUndecodable = options.Undecodable };
+    private static Verdict RetryOf(string reason, RetryOptions options)
+    {
+        Verdict retry = Verdict.Retry(reason, options.Delay); // first, because its error names the broker's limit
+        return retry with { IsUndecodable = options.Checked().Undecodable };
+    }
 
     /// <summary>Makes the message a dead letter, however many attempts it has left.</summary>
     /// <param name="reason">Stored with the dead letter. It is cut to 1,024 bytes of UTF-8.</param>
