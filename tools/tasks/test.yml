@@ -47,7 +47,11 @@ tasks:
     cmds:
       - task: windows:run
         vars:
-          PACKAGES: ./broker/store ./broker/store/filestore ./broker/store/storetest ./broker/transport/... ./tools/cmd/fitz
+          PACKAGES: >-
+            ./broker/store ./broker/store/filestore ./broker/store/storetest ./broker/transport/... ./tools/cmd/fitz
+            ./tools/internal/cli ./tools/internal/cli/arg ./tools/internal/cli/commit ./tools/internal/cli/demo
+            ./tools/internal/cli/kv ./tools/internal/cli/lease ./tools/internal/cli/output ./tools/internal/cli/payload
+            ./tools/internal/cli/queue ./tools/internal/cli/schedule ./tools/internal/cli/supervise
           PIPE_PACKAGES: ./broker ./broker/config ./broker/embedded
 
   test:windows:short:

@@ -44,7 +44,10 @@ func (r *importRule) allows(imported string) bool {
 }
 
 // judgedTrees are the folders whose packages each need a row.
-var judgedTrees = []string{"broker", "codegen", "conformance", "fitztest", "generated/go", "internal", "sdk-templates/go", "tools/zmq"}
+var judgedTrees = []string{
+	"broker", "codegen", "conformance", "fitztest", "generated/go", "internal", "sdk-templates/go",
+	"tools/internal/cli", "tools/zmq",
+}
 
 var importTable = regexp.MustCompile(`(?m)^\| package \| may import \|\n\|---\|---\|\n((?:\|.*\|\n)+)`)
 
@@ -238,7 +241,7 @@ func TestImports(t *testing.T) {
 	for _, problem := range problems {
 		t.Error(problem)
 	}
-	folders := append([]string{"tools/cmd/fitz", "tools/connect", "tools/internal"}, judgedTrees...)
+	folders := append([]string{"tools/cmd/fitz", "tools/connect", "tools/internal/demo"}, judgedTrees...)
 	chains, err := forbiddenDependencies(os.DirFS(root), folders, shipped, unshipped)
 	if err != nil {
 		t.Fatal(err)

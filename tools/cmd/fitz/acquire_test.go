@@ -10,9 +10,7 @@ import (
 	"syscall"
 	"testing"
 	"time"
-	"unicode/utf8"
 
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/internal/job"
 )
@@ -337,64 +335,5 @@ func TestUsageIsCheckedFirst(t *testing.T) {
 	}
 	if n := p.connections(); n != 0 {
 		t.Errorf("%d connections", n)
-	}
-}
-
-// L-10: owners that fitz makes up are different and tell where it runs; C-40: none begins as those of old brokers do.
-func TestDefaultOwner(t *testing.T) {
-	a, b := defaultOwner(), defaultOwner()
-	if a == b || !strings.Contains(a, fmt.Sprint(os.Getpid())) || strings.HasPrefix(a, "session:") {
-		t.Fatalf("%q, %q", a, b)
-	}
-	for _, most := range []int{bounds.LeaseOwnerBytesMax, 60, 30} { // the specification may be changed
-		for _, host := range []string{"h", strings.Repeat("h", 600), strings.Repeat("\u00e4", 300)} {
-			if got := ownerOn(host, most); len(got) > most || !utf8.ValidString(got) {
-				t.Errorf("%d bytes: %q", most, got)
-			}
-		}
-	}
-}
-
-// The default of --kill-after fits every ttl.
-func TestDefaultKillAfter(t *testing.T) {
-	for _, ttl := range []time.Duration{time.Second, 2 * time.Second, 10 * time.Second, time.Hour} {
-		terms, err := (&acquireCmd{Route: leased, TTL: ttl}).terms()
-		if err != nil || terms.lead <= 0 || terms.lead > longestLead(ttl) || terms.lead > fitz.DefaultKillAfter {
-			t.Errorf("%v: %v, %v", ttl, terms.lead, err)
-		}
-	}
-}
-
-// L-95, L-96: whatever the ttl is, the longest lead leaves time between the latest regular renewal and the loss.
-func TestLongestLead(t *testing.T) {
-	for ttl := time.Second; ttl < time.Hour; ttl += time.Second {
-		margin := min(max(ttl/10, 250*time.Millisecond), 5*time.Second)
-		latest := time.Duration(float64(ttl) / 3 * 1.1)
-		if left := ttl - margin - longestLead(ttl) - latest; left <= 0 || longestLead(ttl) <= 0 {
-			t.Fatalf("%v: %v left, lead %v", ttl, left, longestLead(ttl))
-		}
-	}
-}
-
-// A command has the lead to end, never more than what is left until the deadline (L-95), and nothing after it.
-func TestGrace(t *testing.T) {
-	terms := terms{lead: 2 * time.Second}
-	for left, want := range map[time.Duration]time.Duration{
-		time.Hour: 2 * time.Second, 2 * time.Second: 2 * time.Second, 1500 * time.Millisecond: 1500 * time.Millisecond, 0: 0, -time.Second: 0,
-	} {
-		if got := terms.grace(left); got != want {
-			t.Errorf("%v left: %v, want %v", left, got, want)
-		}
-	}
-}
-
-// L-102: only whole seconds within the bounds.
-func TestCheckSeconds(t *testing.T) {
-	for d, ok := range map[time.Duration]bool{
-		time.Second: true, 30 * time.Second: true, 0: false, 1500 * time.Millisecond: false, -time.Second: false, 31 * time.Second: false,
-	} {
-		if err := checkSeconds("ttl", d, time.Second, 30*time.Second); (err == nil) != ok {
-			t.Errorf("%v: %v", d, err)
-		}
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -152,16 +151,4 @@ func TestAttachmentsPassACall(t *testing.T) {
 		step{line: "rpc call rpc://r/upper 3 --attach - --attachment-to " + dir + "/upper", input: threeBlocks, code: exitFailure, message: "exit status 3"},
 	)
 	wantFiles(t, dir, 0)
-}
-
-func TestProgressLine(t *testing.T) {
-	for total, want := range map[uint64]string{
-		0:       "sending 1.0 MiB, 512.0 KiB/s",
-		4 << 20: "sending [######                  ]  25% of 4.0 MiB, 512.0 KiB/s",
-		1 << 10: "sending [########################] 100% of 1.0 KiB, 512.0 KiB/s",
-	} {
-		if got := progressLine("sending", 1<<20, total, 2*time.Second); got != want {
-			t.Errorf("%q, want %q", got, want)
-		}
-	}
 }

@@ -102,17 +102,3 @@ func TestIncompleteFence(t *testing.T) {
 	flags := fmt.Sprintf("--fence lease://r/a/k --fencing-token %d --broker-lifetime %s", lease.FencingToken(), lease.BrokerLifetime())
 	s.steps(step{line: "kv ls kv://r/a/k"}, step{line: "commit " + flags, input: threeParts})
 }
-
-func TestUnquotedBodyIsShownWithItsQuotes(t *testing.T) {
-	for line, want := range map[string]string{
-		`queue send queue://r/a/k {"id": 17} --after 0`:  `its body, so one with spaces needs double quotes: write "{\"id\": 17}"`,
-		`stream append stream://r/a/k {"name": "tea"}`:   `write "{\"name\": \"tea\"}"`,
-		`kv put kv://r/a/k name 'green tea' --ttl 1h`:    `its value, so one with spaces needs double quotes: write "green tea"`,
-		`queue send queue://r/a/k "unterminated tea`:     errQuotes.Error(),
-		`queue send queue://r/a/k tea --group "open end`: errQuotes.Error(),
-	} {
-		if _, err := new(commitCmd).parse(1, line); err == nil || !strings.HasSuffix(err.Error(), want) {
-			t.Errorf("%s: %v", line, err)
-		}
-	}
-}

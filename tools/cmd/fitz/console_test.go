@@ -66,16 +66,6 @@ func TestKeysFollowEveryPage(t *testing.T) {
 	}
 }
 
-func TestDemoWorkersDifferInTheirFirstLetters(t *testing.T) {
-	workers, seen := troupe{suffix: demoSuffix()}, map[string]bool{}
-	for n := 1; n <= 3*len(birds); n++ {
-		seen[workers.name(n)[:6]] = true
-	}
-	if len(seen) != 3*len(birds) {
-		t.Error(seen)
-	}
-}
-
 func TestConnectorsAreListedAsText(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

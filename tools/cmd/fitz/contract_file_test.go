@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/fitzwire/fitz/tools/internal/cli"
 )
 
 // offline runs "fitz contract" without a broker. It checks the exit code, and that the output or the
@@ -12,7 +14,7 @@ import (
 func offline(t testing.TB, line string, code int, want string) string {
 	t.Helper()
 	var out, errs strings.Builder
-	got := run(t.Context(), stdio{append([]string{"contract"}, strings.Fields(line)...), nil, nil, &out, &errs})
+	got := run(t.Context(), cli.Stdio{Args: append([]string{"contract"}, strings.Fields(line)...), Stdout: &out, Stderr: &errs})
 	if got != code || !strings.Contains(out.String()+errs.String(), want) {
 		t.Fatalf("%s: exit code %d, output %.300q, messages %.600q\nwant %d and %q", line, got, &out, &errs, code, want)
 	}

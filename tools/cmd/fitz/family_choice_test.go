@@ -92,14 +92,15 @@ func familyUses(t *testing.T) (all []use) {
 		use{command: "family thaw", args: "@"},
 		use{command: "family freeze", args: "@"}, // last, because its JWT then gets no session
 	)
-	var g grammar
-	parser, err := newParser(&g)
+	parser, err := newParser(new(grammar))
 	if err != nil {
 		t.Fatal(err)
 	}
 	has := map[string]bool{}
 	for _, n := range parser.Model.Leaves(false) {
-		has[n.Path()] = slices.ContainsFunc(n.Flags, func(f *kong.Flag) bool { return g.chosen.isAt(&kong.Path{Flag: f}) })
+		has[n.Path()] = slices.ContainsFunc(n.Flags, func(f *kong.Flag) bool { // "sessions" and "token mint" have other ones
+			return f.Name == "family" && strings.HasPrefix(f.Help, "Tenant number. By default that of the admin token")
+		})
 		if has[n.Path()] && !slices.ContainsFunc(known, func(u use) bool { return u.command == n.Path() }) {
 			t.Errorf("%s has no use in this test", n.Path())
 		}

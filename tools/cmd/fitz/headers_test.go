@@ -63,7 +63,4 @@ func TestWorkPassesHeaders(t *testing.T) {
 	worker.messages.line(`{"headers_left_out":["a.b","a_b","fitz_type","nul"]`)
 	worker.signal(os.Interrupt)
 	worker.end(exitOK)
-	if got := fmt.Sprint(withoutHeaders([]string{"FITZ_HEADER_A=1", "FITZ_URL=u"})); got != "[FITZ_URL=u]" {
-		t.Errorf("a command inherits %s", got)
-	}
 }

@@ -1,12 +1,12 @@
 package main
 
 import (
-	"net"
 	"os"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
+
+	"github.com/fitzwire/fitz/tools/internal/cli"
 )
 
 func TestClosedOutputFailsACommandThatItLeavesIncomplete(t *testing.T) {
@@ -25,16 +25,9 @@ func TestClosedOutputFailsACommandThatItLeavesIncomplete(t *testing.T) {
 			t.Fatal(err)
 		}
 		var told strings.Builder
-		code := run(t.Context(), stdio{s.args(line), nil, stdin, brokenPipe{}, &told})
+		code := run(t.Context(), cli.Stdio{Args: s.args(line), Stdin: stdin, Stdout: brokenPipe{}, Stderr: &told})
 		if _ = stdin.Close(); code != exitFailure || !regexp.MustCompile("the output was closed|the sink failed").MatchString(told.String()) {
 			t.Errorf("%s: exit code %d: %s", line, code, &told)
 		}
-	}
-}
-
-func TestBrokenConnectionIsNoClosedOutput(t *testing.T) {
-	a := &app{stdio: stdio{stderr: t.Output()}}
-	if code := a.report(&net.OpError{Op: "write", Net: "tcp", Err: os.NewSyscallError("write", syscall.EPIPE)}); code != exitFailure {
-		t.Errorf("exit code %d", code)
 	}
 }

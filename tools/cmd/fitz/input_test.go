@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/internal/input/inputtest"
 )
 
@@ -70,11 +69,6 @@ func TestAddressNeedsNoScheme(t *testing.T) {
 	s.ok("kv ls kv://r/a/k --url "+b.Addresses()["tcp"], "")
 	s.ok("kv ls kv://r/a/k --url "+b.Addresses()["http"]+"/ws", "")
 	s.ok("status --admin "+b.Addresses()["admin"], "")
-	secure := security{CAFile: "ca.pem"}
-	got := []string{new(security).brokerURL("localhost:4190"), new(security).brokerURL(""), secure.brokerURL("a:4191"), secure.adminURL("a:4192")}
-	if want := "ws://localhost:4190 " + fitz.DefaultURL + " fitzs://a:4191 https://a:4192"; strings.Join(got, " ") != want {
-		t.Errorf("%q", got)
-	}
 }
 
 func TestFilesHaveASizeLimit(t *testing.T) {
@@ -116,7 +110,4 @@ func TestListOfAddresses(t *testing.T) {
 		step{line: "kv ls kv://r/a/k --url " + gone, code: exitUnavailable, message: "no socket at /nonexistent/fitz.sock"},
 		step{line: "kv ls kv://r/a/k --url " + gone + ",fitzs://" + b.Addresses()["tcp"], code: exitUsage, message: "must not mix"},
 	)
-	if got := new(security).brokerURL("a:4191, b:4190"); got != "fitz://a:4191,ws://b:4190" {
-		t.Error(got)
-	}
 }

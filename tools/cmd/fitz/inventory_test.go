@@ -16,13 +16,14 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/version"
+	"github.com/fitzwire/fitz/tools/internal/cli"
 	"github.com/fitzwire/fitz/tools/internal/cli/watch"
 )
 
 // inProcess runs fitz without a process of its own.
 func inProcess(args ...string) (code int, stdout, stderr string) {
 	var out, errs bytes.Buffer
-	code = run(context.Background(), stdio{args: args, stdout: &out, stderr: &errs})
+	code = run(context.Background(), cli.Stdio{Args: args, Stdout: &out, Stderr: &errs})
 	return code, out.String(), errs.String()
 }
 
@@ -235,7 +236,7 @@ func TestClosedWriter(t *testing.T) {
 	take(t, other(t, url), leased, "o")
 	for _, args := range [][]string{{"lease", "watch", "lease://**"}, {"lease", "ls", "lease://**"}, {"--json", "lease", "watch", "lease://**"}} {
 		var errs bytes.Buffer
-		code := run(t.Context(), stdio{args: append(args, "--url", url), stdout: brokenPipe{}, stderr: &errs})
+		code := run(t.Context(), cli.Stdio{Args: append(args, "--url", url), Stdout: brokenPipe{}, Stderr: &errs})
 		if code != 0 || errs.String() != "" {
 			t.Errorf("%v: code %d, stderr %q", args, code, errs.String())
 		}

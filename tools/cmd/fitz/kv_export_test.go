@@ -70,29 +70,6 @@ func TestImportOfExpiringKeysBeyondOneCommit(t *testing.T) {
 	}
 }
 
-func TestExportKeepsItsSnapshotAndCountsLaterChanges(t *testing.T) {
-	t.Parallel()
-	s := newSite(t)
-	s.ok("kv apply kv://r/a/k", "put changed 1\nput deleted 2\nput same 3")
-	client, err := fitz.Connect(t.Context(), s.proxy.url())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	var lines strings.Builder
-	x := &export{app: &app{}, route: "kv://r/a/k", lines: &lines}
-	err = client.KV().View(t.Context(), x.route, func(snapshot *fitz.KVTransaction) error {
-		s.ok("kv apply kv://r/a/k", "put changed later\ndel deleted")
-		return x.printWithExpiry(t.Context(), client, snapshot, []fitz.KVPair{
-			{Key: "changed", Value: []byte("1")}, {Key: "deleted", Value: []byte("2")}, {Key: "expired"}, {Key: "same", Value: []byte("3")},
-		})
-	})
-	const line = `{"key":%q,"route":"kv://r/a/k","value":"%d"}` + "\n"
-	if want := fmt.Sprintf(line+line+line, "changed", 1, "deleted", 2, "same", 3); err != nil || lines.String() != want || x.changed != 2 {
-		t.Errorf("%v, with %d changed:\n%s", err, x.changed, &lines)
-	}
-}
-
 func TestExportAndImportCarryOrCountAttachments(t *testing.T) {
 	t.Parallel()
 	s, dir := newSite(t), filepath.Join(t.TempDir(), "files")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/tools/internal/cli/payload"
 )
 
 // everyByte has each byte once, and ends with what a line would lose.
@@ -40,7 +41,7 @@ func TestKeys(t *testing.T) {
 		step{line: "kv ls kv://r/a/k --prefix a", out: "ab \"\"\n"},
 		step{line: "kv put kv://r/a/k big -", input: largest},
 		step{line: "kv put kv://r/a/k big -", input: largest + "x", code: exitUsage, message: fmt.Sprintf("value: at most %d bytes", len(largest))},
-		step{line: "notice pub notice://a - --hex", input: strings.Repeat(" ", textLimit(0)) + "00", code: exitUsage, message: "at most"},
+		step{line: "notice pub notice://a - --hex", input: strings.Repeat(" ", payload.TextLimit(0)) + "00", code: exitUsage, message: "at most"},
 		step{line: "kv get kv://r/a/k big", out: largest + "\n"},
 		step{line: "kv get kv://r/a/k " + strings.Repeat("k", bounds.KVKeyBytesMax+1), code: exitUsage, message: "key: at most"},
 		step{line: "kv get kv://r/a/k xy --hex", code: exitUsage, message: "key: encoding/hex"},

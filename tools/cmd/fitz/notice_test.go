@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/tools/internal/cli"
 )
 
 // Bodies pass unchanged, from an argument and from standard input, in every form of output.
@@ -26,7 +27,7 @@ func TestNotices(t *testing.T) {
 		messages, stderr := io.Pipe()
 		ended := make(chan int)
 		go func() {
-			ended <- run(t.Context(), stdio{args: []string{"notice", "sub", "notice://demo/**", "--count=3", flag, "--url", url}, stdout: &out, stderr: stderr})
+			ended <- run(t.Context(), cli.Stdio{Args: []string{"notice", "sub", "notice://demo/**", "--count=3", flag, "--url", url}, Stdout: &out, Stderr: stderr})
 		}()
 		if line, _ := bufio.NewReader(messages).ReadString('\n'); line != "fitz: subscribed to notice://demo/**\n" {
 			t.Fatal(line)
@@ -40,7 +41,7 @@ func TestNotices(t *testing.T) {
 		_ = input.Close()
 		for _, n := range [][2]string{{"other", "no"}, {"demo/a", "hi"}, {"demo/b", "\xfe"}, {"demo/c", "-"}} {
 			args := []string{"notice", "pub", "notice://" + n[0], n[1], "--url", url}
-			if code := run(t.Context(), stdio{args: args, stdin: stdin, stdout: t.Output(), stderr: t.Output()}); code != exitOK {
+			if code := run(t.Context(), cli.Stdio{Args: args, Stdin: stdin, Stdout: t.Output(), Stderr: t.Output()}); code != exitOK {
 				t.Fatalf("%q: exit code %d", n, code)
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/tools/internal/cli"
 )
 
 func TestMessages(t *testing.T) {
@@ -66,7 +67,7 @@ func TestMessageAndClosedPipe(t *testing.T) {
 	s := newSite(t)
 	for _, line := range []string{"queue receive queue://r/a/k", "queue work queue://r/a/k -- cat"} {
 		s.ok("queue send queue://r/a/k kept", "")
-		if code := run(t.Context(), stdio{args: s.args(line), stdout: brokenPipe{}, stderr: t.Output()}); code != exitOK {
+		if code := run(t.Context(), cli.Stdio{Args: s.args(line), Stdout: brokenPipe{}, Stderr: t.Output()}); code != exitOK {
 			t.Errorf("%s: exit code %d", line, code)
 		}
 		s.steps(step{line: "queue receive queue://r/a/k --wait 1m", out: "kept\n"})
@@ -124,17 +125,6 @@ func TestInterruptedWork(t *testing.T) {
 	rest := s.ok("queue receive queue://r/a/k --wait 1m", "") + s.ok("queue receive queue://r/a/k --wait 1m", "")
 	if rest != "2\n3\n" && rest != "3\n2\n" {
 		t.Errorf("left %q", rest)
-	}
-}
-
-func TestOutputOfCommands(t *testing.T) {
-	long := strings.Repeat("x", wholeLineMax)
-	for output, want := range map[string]string{"": "", "a": "a\n", "a\n\n": "a\n\n", "a\nb": "a\nb\n", long: long + "\n", long + "y\n": long + "y\n"} {
-		var out strings.Builder
-		w := &worker{app: &app{stdio: stdio{stdout: &out}}}
-		if err := w.printLines(strings.NewReader(output)); err != nil || out.String() != want {
-			t.Errorf("%.9q: %d bytes, %v", output, out.Len(), err)
-		}
 	}
 }
 

@@ -1,13 +1,11 @@
 package main
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
-	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
 // withPermission returns a site whose commands have a JWT with one permission, and no admin token.
@@ -18,20 +16,6 @@ func withPermission(t *testing.T, permission string) *site {
 	s.environ = []string{"FITZ_JWT_HMAC_SECRET=" + secret}
 	s.environ = []string{"FITZ_TOKEN=" + strings.TrimSpace(s.ok("token mint --family acme --permission "+permission, ""))}
 	return s
-}
-
-func TestWaitTextNamesTheJobAndTheTime(t *testing.T) {
-	t.Parallel()
-	now, id := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), uint64(7)
-	for want, wait := range map[string]fitz.QueueJobWait{
-		"an earlier job of its group (job 7)":                            {Cause: "group", HeldBy: &id},
-		"its group's rate limit, until 2030-01-01T02:00:00Z (in 2h0m0s)": {Cause: "group_rate", NotBefore: now.Add(2 * time.Hour)},
-		"new_cause (job 7), until 2030-01-01T00:00:00Z":                  {Cause: "new_cause", HeldBy: &id, NotBefore: now},
-	} {
-		if got := waitText(wait, now); got != want {
-			t.Errorf("%q, want %q", got, want)
-		}
-	}
 }
 
 func TestGetHasALineForEachCause(t *testing.T) {
@@ -105,15 +89,6 @@ func TestSupersededDeadLetterIsMarkedAndRetriedOnlyByID(t *testing.T) {
 	)
 }
 
-func TestManySupersededDeadLettersAreCounted(t *testing.T) {
-	t.Parallel()
-	var errs strings.Builder
-	supersededIDs{"queue://r/a/k": strings.Fields(numbers(1, supersededIDsMax+3))}.note(&app{stdio: stdio{stderr: &errs}})
-	if want := fmt.Sprint(", ", supersededIDsMax, " and 3 more"); !strings.Contains(errs.String(), want) {
-		t.Errorf("%q, want %q", errs.String(), want)
-	}
-}
-
 func TestRetryPrintsTheTimeThatWasChosen(t *testing.T) {
 	t.Parallel()
 	for name, admin := range map[string]string{"admin": " @", "client": ""} {
@@ -129,7 +104,8 @@ func TestRetryPrintsTheTimeThatWasChosen(t *testing.T) {
 			bury()
 			var changed adminapi.Changed
 			s.object(retry+" 1 2", &changed)
-			if changed.Count != 2 || changed.Delayed != 2 || firstDue(changed).Sub(first).Abs() > time.Second {
+			due, err := time.Parse(time.RFC3339, changed.ReadyAt)
+			if err != nil || changed.Count != 2 || changed.Delayed != 2 || due.Sub(first).Abs() > time.Second {
 				t.Errorf("%+v, want 2 delayed until %v", changed, first)
 			}
 			bury()
@@ -141,17 +117,6 @@ func TestRetryPrintsTheTimeThatWasChosen(t *testing.T) {
 				step{line: onQueue("receive"), out: "a\n"},
 			)
 		})
-	}
-}
-
-func TestSeveralRetryRequestsKeepTheEarliestTime(t *testing.T) {
-	t.Parallel()
-	var total adminapi.Changed
-	for _, at := range []string{"", "2030-01-01T00:00:00.5Z", "2030-01-01T00:00:00Z", "2031-01-01T00:00:00Z", ""} {
-		addChanged(&total, adminapi.Changed{ReadyAt: at})
-	}
-	if total.ReadyAt != "2030-01-01T00:00:00Z" {
-		t.Error(total.ReadyAt)
 	}
 }
 

@@ -3,6 +3,8 @@ package main
 import (
 	"io"
 	"testing"
+
+	"github.com/fitzwire/fitz/tools/internal/cli"
 )
 
 func TestReceiveCompletesOnlyWhatThePipesReaderHasRead(t *testing.T) {
@@ -12,7 +14,7 @@ func TestReceiveCompletesOnlyWhatThePipesReaderHasRead(t *testing.T) {
 	output, stdout := pipe(t)
 	ended := make(chan int)
 	go func() {
-		ended <- run(t.Context(), stdio{args: s.args(onQueue("receive --count 0")), stdout: stdout, stderr: t.Output()})
+		ended <- run(t.Context(), cli.Stdio{Args: s.args(onQueue("receive --count 0")), Stdout: stdout, Stderr: t.Output()})
 	}()
 	// The reader takes one message and half of the next, so that one is certainly in the pipe when the reader leaves.
 	read := make([]byte, 3)

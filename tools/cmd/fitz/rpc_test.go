@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/fitzwire/fitz/tools/internal/cli"
 )
 
 // serveScript serves rpc://demo/** with a shell script that has the last segment of the route in $leaf.
@@ -105,7 +107,7 @@ func TestWorkerWhoseLogIsNotRead(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan int)
 	go func() {
-		ended <- run(ctx, stdio{args: []string{"rpc", "serve", "rpc://a", "--url", url, "--", "true"}, stderr: stderr})
+		ended <- run(ctx, cli.Stdio{Args: []string{"rpc", "serve", "rpc://a", "--url", url, "--", "true"}, Stderr: stderr})
 	}()
 	_, _ = unread.Read(make([]byte, 1)) // it serves
 	if code, _, message := inProcess("rpc", "call", "rpc://a", "--url", url); code != exitOK {

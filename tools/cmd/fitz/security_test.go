@@ -13,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/devtoken"
 	"github.com/fitzwire/fitz/internal/testenv/devcert"
+	"github.com/fitzwire/fitz/tools/internal/cli"
 )
 
 // asked runs fitz with an environment, and checks the exit code and a part of what it says.
@@ -24,7 +25,7 @@ func asked(t *testing.T, environ map[string]string, code int, says string, args 
 		t.Setenv(name, value) // the flags read the environment of the process
 		list = append(list, name+"="+value)
 	}
-	got := run(t.Context(), stdio{args, list, os.Stdin, &stdout, &stderr})
+	got := run(t.Context(), cli.Stdio{Args: args, Environ: list, Stdin: os.Stdin, Stdout: &stdout, Stderr: &stderr})
 	for name := range environ {
 		_ = os.Unsetenv(name) // what was before comes back when the test ends
 	}

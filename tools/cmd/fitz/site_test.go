@@ -21,6 +21,7 @@ import (
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/tools/internal/cli"
 )
 
 // site is a broker as commands see it: behind a proxy, and with an admin token.
@@ -67,7 +68,7 @@ func (s *site) run(line, input string) (code int, stdout, stderr string) {
 		_ = w.Close()
 	}()
 	var out, errs strings.Builder
-	code = run(s.t.Context(), stdio{s.args(line), s.environ, stdin, &out, &errs})
+	code = run(s.t.Context(), cli.Stdio{Args: s.args(line), Environ: s.environ, Stdin: stdin, Stdout: &out, Stderr: &errs})
 	return code, out.String(), errs.String()
 }
 

@@ -14,13 +14,14 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/tools/internal/cli"
 )
 
 // fitzHere runs a command in this process.
 func fitzHere(t *testing.T, environ []string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errs strings.Builder
-	code = run(t.Context(), stdio{args: args, environ: environ, stdin: os.Stdin, stdout: &out, stderr: &errs})
+	code = run(t.Context(), cli.Stdio{Args: args, Environ: environ, Stdin: os.Stdin, Stdout: &out, Stderr: &errs})
 	return code, out.String(), errs.String()
 }
 
@@ -114,7 +115,7 @@ func TestStatusOfSomethingElse(t *testing.T) {
 	}{
 		"text":     {func(w http.ResponseWriter) { _, _ = w.Write([]byte("hello")) }, exitFailure, "does not answer with the state"},
 		"no state": {func(w http.ResponseWriter) { _, _ = w.Write([]byte("{}")) }, exitFailure, "does not answer with the state"},
-		"endless":  {func(w http.ResponseWriter) { _, _ = w.Write(make([]byte, answerBytesMax+9)) }, exitFailure, "does not answer with the state"},
+		"endless":  {func(w http.ResponseWriter) { _, _ = w.Write(make([]byte, cli.AnswerBytesMax+9)) }, exitFailure, "does not answer with the state"},
 		"missing":  {func(w http.ResponseWriter) { http.Error(w, "no", http.StatusNotFound) }, exitFailure, "404"},
 		"refusal": {func(w http.ResponseWriter) {
 			w.WriteHeader(http.StatusForbidden)

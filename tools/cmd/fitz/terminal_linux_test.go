@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/fitzwire/fitz/internal/dev/e2e/pty"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 // terminal is a pseudo terminal whose output a test reads.
@@ -75,7 +76,7 @@ func TestWatchOnATerminal(t *testing.T) {
 	url := tcpURL(startBroker(t))
 	c := other(t, url)
 	cmd, v := onTerminal(t, "", "lease", "watch", "lease://r/**", "--url", url)
-	v.until(hideCursor)
+	v.until(display.HideCursor)
 	v.until("0 held")
 	taken := take(t, c, leased, "me")
 	v.until("1 held")
@@ -87,7 +88,7 @@ func TestWatchOnATerminal(t *testing.T) {
 	give(t, taken)
 	v.until("3 held")
 	v.write("\x03")
-	v.until(showCursor)
+	v.until(display.ShowCursor)
 	if err := cmd.Wait(); err != nil {
 		t.Fatal(err)
 	}
@@ -112,21 +113,14 @@ func TestCommandOnATerminal(t *testing.T) {
 // On a terminal the demo is a table that is redrawn; the interrupt key ends it and shows the cursor again.
 func TestDemoOnATerminal(t *testing.T) {
 	cmd, v := onTerminal(t, "", "demo", "--url", tcpURL(startBroker(t)), "--round", "100ms", "--workers", "1", "--resources", "3", "--churn", "0")
-	v.until(hideCursor)
+	v.until(display.HideCursor)
 	v.until("1 workers, 3 of 3 held, 3 to 3 each")
 	v.until("RESOURCES")
 	v.until("3  0 1 2")
 	v.write("\x03")
-	v.until(showCursor)
+	v.until(display.ShowCursor)
 	if err := cmd.Wait(); err != nil {
 		t.Fatal(err)
-	}
-}
-
-// Lines are cleared to their end and nothing scrolls.
-func TestFrame(t *testing.T) {
-	if got := frame([]string{"a", "b"}); got != "\x1b[Ha\x1b[K\r\nb\x1b[K\x1b[J" {
-		t.Fatalf("%q", got)
 	}
 }
 
@@ -150,7 +144,7 @@ func TestTerminalShowsTheProgressOfAnUpload(t *testing.T) {
 	if _, err := screen.master.WriteString("\x04"); err != nil { // the end of the input
 		t.Fatal(err)
 	}
-	screen.until("\r" + clearLine)
+	screen.until("\r" + display.ClearLine)
 	if err := cmd.Wait(); err != nil {
 		t.Error(err)
 	}

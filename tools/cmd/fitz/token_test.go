@@ -14,6 +14,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/internal/devtoken"
+	"github.com/fitzwire/fitz/tools/internal/cli"
 )
 
 const tokenSecret = "a secret of more than thirty-two bytes"
@@ -37,7 +38,7 @@ func tokens(t *testing.T, environ []string, stdin string, args ...string) outcom
 	}
 	defer func() { _ = input.Close() }()
 	var stdout, stderr bytes.Buffer
-	code := run(t.Context(), stdio{append([]string{"token"}, args...), environ, input, &stdout, &stderr})
+	code := run(t.Context(), cli.Stdio{Args: append([]string{"token"}, args...), Environ: environ, Stdin: input, Stdout: &stdout, Stderr: &stderr})
 	return outcome{code, stdout.String(), stderr.String()}
 }
 

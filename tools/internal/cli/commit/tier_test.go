@@ -1,0 +1,4 @@
+// These tests run together with those of the whole program, in tools/cmd/fitz.
+//fitz:tier programs
+
+package commit
