@@ -156,7 +156,7 @@ async def test_a_value_of_another_type_fails_the_transaction_also_when_that_is_c
                 with pytest.raises(FitzError):
                     await tx.put("b", number)
         assert await client.kv.get(keys, "a") is None
-        with pytest.raises(FitzError, match="not a string"):
+        with pytest.raises(FitzError, match="types must be a list, not str"):
             await anext(aiter(client.stream.read("stream://**", types="ordered")))
 
 
