@@ -11,7 +11,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
+	"github.com/fitzwire/fitz/broker"
+	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/tools/internal/cli"
@@ -46,7 +49,12 @@ func TestStatus(t *testing.T) {
 
 // A broker that drains is shown and is no success.
 func TestStatusWhileDraining(t *testing.T) {
-	b := startBroker(t)
+	// The clock stands still, or the broker would close the idle session and stop before a slow command has asked.
+	b, err := broker.Start(t.Context(), brokerConfig(t), broker.WithClock(clock.NewManual(time.Now())))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(b.Close)
 	stays, err := net.Dial("tcp", b.Addresses()["tcp"]) // a client would move on when it is told to
 	if err != nil {
 		t.Fatal(err)
