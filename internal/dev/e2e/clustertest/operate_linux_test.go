@@ -192,10 +192,11 @@ func TestHandoverMakesTheNamedNodeLeader(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3)
 	followers := c.Others(c.found())
-	c.await(func() error { // an election can undo a handover
-		c.admin(followers[0], "cluster", "handover", followers[1].Name)
+	// An election can undo a handover, and a handover can take effect although its command has failed.
+	c.await(func() error {
+		text, _ := c.cli("cluster", "handover", followers[1].Name, "--admin", followers[0].AdminURL()).CombinedOutput()
 		if leader := c.whole(); leader != followers[1] {
-			return fmt.Errorf("node %s leads", leader.Name)
+			return fmt.Errorf("node %s leads after: %s", leader.Name, text)
 		}
 		return nil
 	})
