@@ -141,8 +141,8 @@ types:
       added:
         type: bool
         doc: >-
-          Marks a step that a deploy has added for all jobs, including those that have already passed this point. Without
-          the mark, such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
+          Says that a deploy has added this step for all jobs, including those that have already passed this point.
+          Otherwise such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
           ask the flow whether it is patched instead.
 
   receive_options:
@@ -166,7 +166,7 @@ types:
       delay:
         type: duration
         unset: the broker's backoff, which grows with the job's attempts
-        doc: How long the broker delays the job, rounded up to milliseconds.
+        doc: How long the broker delays the job, rounded up to milliseconds. It is at most a year (queue_retry_delay_ms_max).
       undecodable:
         type: bool
         doc: >-

@@ -1828,7 +1828,7 @@ layouts["queue.configure.request"] = {
   {name = "keep_finished", kind = "number", size = 8, unit = "ms", presence = "flag",
     doc = "How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a day."},
   {name = "keep_dead", kind = "number", size = 8, unit = "ms", presence = "flag",
-    doc = "How long a dead letter stays, or 0 for ever."},
+    doc = "How long a dead letter stays, or 0 for no limit."},
   {name = "group_rate", kind = "number", size = 4, presence = "tail_flag",
     doc = "The most deliveries of each group in each group_rate_period, or 0 for no limit."},
   {name = "group_rate_period", kind = "number", size = 8, unit = "ms", presence = "tail_flag",

@@ -446,7 +446,7 @@ operations:
     sessionless: true
     method:
       doc: >-
-        Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*. An
+        Deletes a stream with all its records, and returns once that is durable. It needs a permission that ends in #*. An
         unknown stream counts as deleted. A stream that is created again continues at its old offset.
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The stream.}
@@ -650,7 +650,7 @@ operations:
       doc: >-
         Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older records are
         deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A limit above that rule
-        is rejected. It needs the grant #*.
+        is rejected. It needs the permission #*.
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: The stream. It need not exist.}
       - {name: max_age, type: u64, unit: s, max: stream_retention_age_secs_max, nullable: true, presence: flag, doc: The age at which a record is removed.}

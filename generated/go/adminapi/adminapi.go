@@ -577,7 +577,7 @@ type QueuePolicy struct {
 	LongestBackoffMs uint64 `json:"longest_backoff_ms,omitempty"`
 	// How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a day.
 	KeepFinishedMs uint64 `json:"keep_finished_ms,omitempty"`
-	// How long a dead letter stays, or 0 for ever.
+	// How long a dead letter stays, or 0 for no limit.
 	KeepDeadMs uint64 `json:"keep_dead_ms,omitempty"`
 	// The most deliveries of each group in each group_rate_period, or 0 for no limit.
 	GroupRate uint32 `json:"group_rate,omitempty"`

@@ -392,7 +392,7 @@ type PolicySettings struct {
 	// How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a
 	// day.
 	KeepFinished uint64
-	// How long a dead letter stays, or 0 for ever.
+	// How long a dead letter stays, or 0 for no limit.
 	KeepDead uint64
 	// The most deliveries of each group in each group_rate_period, or 0 for no limit.
 	GroupRate uint32

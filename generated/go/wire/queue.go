@@ -7730,7 +7730,7 @@ type QueueConfigureRequest struct {
 	// milliseconds, at most queue_keep_ms_max, on the wire only with HasKeepFinished.
 	KeepFinished    uint64
 	HasKeepFinished bool
-	// How long a dead letter stays, or 0 for ever; in milliseconds, at most queue_keep_ms_max, on the wire only with
+	// How long a dead letter stays, or 0 for no limit; in milliseconds, at most queue_keep_ms_max, on the wire only with
 	// HasKeepDead.
 	KeepDead    uint64
 	HasKeepDead bool

@@ -3009,7 +3009,7 @@ var layoutQueueConfigureRequest = codec.Layout{
 			Name:     "keep_dead",
 			Field:    &fieldQueueConfigureRequest_KeepDead,
 			Type:     codec.TypeU64,
-			Doc:      "How long a dead letter stays, or 0 for ever.",
+			Doc:      "How long a dead letter stays, or 0 for no limit.",
 			Unit:     "ms",
 			Ranged:   true,
 			Most:     bounds.QueueKeepMsMax,

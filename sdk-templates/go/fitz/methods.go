@@ -2097,7 +2097,7 @@ type QueueConfigureOptions struct {
 	// day. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
 	// (queue_keep_ms_max). The default is unset.
 	KeepFinished *time.Duration
-	// How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never rounded. The
+	// How long a dead letter stays, or 0 for no limit. It is a whole number of milliseconds and is never rounded. The
 	// maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
 	KeepDead *time.Duration
 	// The most deliveries of each group in each group_rate_period, or 0 for no limit. The maximum is 1000000
@@ -2124,7 +2124,7 @@ type QueueConfigureOptions struct {
 
 // Configure changes the given settings of a queue's policy, keeps the others, and returns once that is durable.
 // Zero resets a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs
-// the grant #*.
+// the permission #*.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
@@ -2221,7 +2221,7 @@ type QueuePurgeOptions struct {
 }
 
 // Purge removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
-// jobs once that is durable. The policy stays. It needs the grant #*.
+// jobs once that is durable. The policy stays. It needs the permission #*.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
@@ -2578,7 +2578,7 @@ type QueuePauseOptions struct {
 
 // Pause stops the deliveries of a queue or of one group, and returns once that is durable. Without a time, the
 // pause lasts until resume is called. It replaces an earlier call. Sending, running jobs and expiry continue. It
-// needs the grant #*.
+// needs the permission #*.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
@@ -2607,7 +2607,7 @@ type QueueResumeOptions struct {
 }
 
 // Resume ends the pause of a queue or of one group, including a handler's, and returns once that is durable.
-// Resuming a queue leaves its paused groups paused. It needs the grant #*.
+// Resuming a queue leaves its paused groups paused. It needs the permission #*.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
 //
@@ -3033,8 +3033,8 @@ func (c *QueueClient) Rerun(ctx context.Context, route string, messageID uint64,
 type StreamDeleteOptions struct {
 }
 
-// Delete deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*.
-// An unknown stream counts as deleted. A stream that is created again continues at its old offset.
+// Delete deletes a stream with all its records, and returns once that is durable. It needs a permission that ends
+// in #*. An unknown stream counts as deleted. A stream that is created again continues at its old offset.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 // stream.session_already_active, stream.backend_error, storage.corrupt.
@@ -3290,7 +3290,7 @@ type StreamSetRetentionOptions struct {
 
 // SetRetention sets how long and how much a stream keeps, and returns the limits that apply once that is durable.
 // Older records are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A
-// limit above that rule is rejected. It needs the grant #*.
+// limit above that rule is rejected. It needs the permission #*.
 //
 // The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
 // stream.backend_error, storage.corrupt.

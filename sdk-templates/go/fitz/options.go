@@ -202,8 +202,8 @@ type StepOptions struct {
 	// (queue_timeout_grace), that counts. If it still runs then, no further try begins. The default, which zero also
 	// selects, is no limit.
 	Timeout time.Duration
-	// Marks a step that a deploy has added for all jobs, including those that have already passed this point. Without
-	// the mark, such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
+	// Says that a deploy has added this step for all jobs, including those that have already passed this point.
+	// Otherwise such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
 	// ask the flow whether it is patched instead. The default is false.
 	Added bool
 }
@@ -256,8 +256,8 @@ func (o *ReceiveOptions) complete() (all ReceiveOptions, _ error) {
 //
 // Nil selects all defaults, and a field's zero value selects its default.
 type RetryOptions struct {
-	// How long the broker delays the job, rounded up to milliseconds. The default, which zero also selects, is the
-	// broker's backoff, which grows with the job's attempts.
+	// How long the broker delays the job, rounded up to milliseconds. It is at most a year (queue_retry_delay_ms_max).
+	// The default, which zero also selects, is the broker's backoff, which grows with the job's attempts.
 	Delay time.Duration
 	// Reports that this worker cannot decode the body, which a newer one may. A job without a limit of attempts becomes
 	// a dead letter after an hour of such retries (queue_undecodable_ms). The default is false.

@@ -3080,7 +3080,7 @@ impl QueueConfigureOptions {
         self
     }
 
-    /// How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never rounded. The
+    /// How long a dead letter stays, or 0 for no limit. It is a whole number of milliseconds and is never rounded. The
     /// maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     #[must_use]
     pub fn keep_dead(mut self, keep_dead: std::time::Duration) -> Self {
@@ -3146,8 +3146,8 @@ impl QueueConfigureOptions {
 
 impl crate::QueueClient {
     /// Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero resets
-    /// a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the grant
-    /// #\*.
+    /// a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the
+    /// permission #\*.
     ///
     /// route: The queue. It need not exist.
     ///
@@ -3236,7 +3236,7 @@ impl QueuePurgeOptions {
 
 impl crate::QueueClient {
     /// Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of jobs
-    /// once that is durable. The policy stays. It needs the grant #\*.
+    /// once that is durable. The policy stays. It needs the permission #\*.
     ///
     /// route: The queue.
     ///
@@ -3723,7 +3723,7 @@ impl QueuePauseOptions {
 impl crate::QueueClient {
     /// Stops the deliveries of a queue or of one group, and returns once that is durable. Without a time, the pause
     /// lasts until resume is called. It replaces an earlier call. Sending, running jobs and expiry continue. It needs
-    /// the grant #\*.
+    /// the permission #\*.
     ///
     /// route: The queue.
     ///
@@ -3762,7 +3762,7 @@ impl QueueResumeOptions {
 
 impl crate::QueueClient {
     /// Ends the pause of a queue or of one group, including a handler's, and returns once that is durable. Resuming a
-    /// queue leaves its paused groups paused. It needs the grant #\*.
+    /// queue leaves its paused groups paused. It needs the permission #\*.
     ///
     /// route: The queue.
     ///
@@ -4317,8 +4317,8 @@ pub struct StreamDeleteOptions {
 }
 
 impl crate::StreamClient {
-    /// Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #\*. An
-    /// unknown stream counts as deleted. A stream that is created again continues at its old offset.
+    /// Deletes a stream with all its records, and returns once that is durable. It needs a permission that ends in #\*.
+    /// An unknown stream counts as deleted. A stream that is created again continues at its old offset.
     ///
     /// route: The stream.
     ///
@@ -4703,7 +4703,7 @@ impl StreamSetRetentionOptions {
 impl crate::StreamClient {
     /// Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older records
     /// are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A limit above
-    /// that rule is rejected. It needs the grant #\*.
+    /// that rule is rejected. It needs the permission #\*.
     ///
     /// route: The stream. It need not exist.
     ///

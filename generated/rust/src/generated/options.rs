@@ -452,8 +452,8 @@ impl StepOptions {
         self
     }
 
-    /// Marks a step that a deploy has added for all jobs, including those that have already passed this point. Without
-    /// the mark, such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
+    /// Says that a deploy has added this step for all jobs, including those that have already passed this point.
+    /// Otherwise such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
     /// ask the flow whether it is patched instead. The default is false.
     #[must_use]
     pub fn added(mut self, added: bool) -> Self {
@@ -547,8 +547,8 @@ impl Default for RetryOptions {
 }
 
 impl RetryOptions {
-    /// How long the broker delays the job, rounded up to milliseconds. The default, which zero also selects, is the
-    /// broker's backoff, which grows with the job's attempts.
+    /// How long the broker delays the job, rounded up to milliseconds. It is at most a year (queue_retry_delay_ms_max).
+    /// The default, which zero also selects, is the broker's backoff, which grows with the job's attempts.
     #[must_use]
     pub fn delay(mut self, delay: std::time::Duration) -> Self {
         self.delay = delay;

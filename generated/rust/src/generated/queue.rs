@@ -3315,7 +3315,7 @@ pub struct QueueConfigureRequest {
     /// How long the record of a completed or cancelled job stays. With 0, only a job with a result leaves one, for a
     /// day; in milliseconds, at most queue_keep_ms_max.
     pub keep_finished: Option<u64>,
-    /// How long a dead letter stays, or 0 for ever; in milliseconds, at most queue_keep_ms_max.
+    /// How long a dead letter stays, or 0 for no limit; in milliseconds, at most queue_keep_ms_max.
     pub keep_dead: Option<u64>,
     /// The most deliveries of each group in each group_rate_period, or 0 for no limit; at most queue_rate_max.
     pub group_rate: Option<u32>,

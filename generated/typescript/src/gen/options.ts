@@ -271,9 +271,9 @@ export interface FlowStepOptions<T> extends FlowValueOptions<T> {
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * Marks a step that a deploy has added for all jobs, including those that have already passed this point. Without the
-   * mark, such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out, ask the
-   * flow whether it is patched instead. The default is false.
+   * Says that a deploy has added this step for all jobs, including those that have already passed this point. Otherwise
+   * such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out, ask the flow
+   * whether it is patched instead. The default is false.
    */
   readonly added?: boolean | undefined;
 }
@@ -349,8 +349,8 @@ export function checkReceiveOptions(options: ReceiveOptions): ReceiveSettings {
 /** The options of retrying a job. */
 export interface RetryOptions extends CallOptions {
   /**
-   * How long the broker delays the job, rounded up to milliseconds. The default, which zero also selects, is the
-   * broker's backoff, which grows with the job's attempts.
+   * How long the broker delays the job, rounded up to milliseconds. It is at most a year (queue_retry_delay_ms_max).
+   * The default, which zero also selects, is the broker's backoff, which grows with the job's attempts.
    */
   readonly delayMs?: number | undefined;
   /**

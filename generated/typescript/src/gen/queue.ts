@@ -2962,7 +2962,7 @@ export interface QueueConfigureRequest {
    * in milliseconds, at most queue_keep_ms_max.
    */
   readonly keepFinished?: bigint | undefined;
-  /** How long a dead letter stays, or 0 for ever; in milliseconds, at most queue_keep_ms_max. */
+  /** How long a dead letter stays, or 0 for no limit; in milliseconds, at most queue_keep_ms_max. */
   readonly keepDead?: bigint | undefined;
   /** The most deliveries of each group in each group_rate_period, or 0 for no limit; at most queue_rate_max. */
   readonly groupRate?: number | undefined;

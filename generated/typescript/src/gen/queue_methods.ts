@@ -1514,8 +1514,8 @@ export interface QueueConfigureOptions extends CallOptions {
    */
   readonly keepFinishedMs?: number | undefined;
   /**
-   * How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never rounded. The maximum
-   * is 31536000000 ms (queue_keep_ms_max). The default is unset.
+   * How long a dead letter stays, or 0 for no limit. It is a whole number of milliseconds and is never rounded. The
+   * maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
    */
   readonly keepDeadMs?: number | undefined;
   /**
@@ -1987,7 +1987,8 @@ export class QueueMethods {
 
   /**
    * Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero resets a
-   * setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the grant #*.
+   * setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the permission
+   * #*.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue. It need not exist.
    */
@@ -2032,7 +2033,7 @@ export class QueueMethods {
 
   /**
    * Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of jobs
-   * once that is durable. The policy stays. It needs the grant #*.
+   * once that is durable. The policy stays. It needs the permission #*.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue.
    */
@@ -2225,8 +2226,8 @@ export class QueueMethods {
 
   /**
    * Stops the deliveries of a queue or of one group, and returns once that is durable. Without a time, the pause lasts
-   * until resume is called. It replaces an earlier call. Sending, running jobs and expiry continue. It needs the grant
-   * #*.
+   * until resume is called. It replaces an earlier call. Sending, running jobs and expiry continue. It needs the
+   * permission #*.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue.
    */
@@ -2243,7 +2244,7 @@ export class QueueMethods {
 
   /**
    * Ends the pause of a queue or of one group, including a handler's, and returns once that is durable. Resuming a
-   * queue leaves its paused groups paused. It needs the grant #*.
+   * queue leaves its paused groups paused. It needs the permission #*.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
    * route: The queue.
    */

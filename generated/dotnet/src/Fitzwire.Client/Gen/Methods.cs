@@ -1802,7 +1802,7 @@ public sealed record QueueConfigureOptions
     public TimeSpan? KeepFinished { get; init; }
 
     /// <summary>
-    /// How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never rounded. The
+    /// How long a dead letter stays, or 0 for no limit. It is a whole number of milliseconds and is never rounded. The
     /// maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
     /// </summary>
     public TimeSpan? KeepDead { get; init; }
@@ -1853,8 +1853,8 @@ public partial class QueueClient
 {
     /// <summary>
     /// Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero resets
-    /// a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the grant
-    /// #*.
+    /// a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the
+    /// permission #*.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
     /// <param name="route">The queue. It need not exist.</param>
@@ -1936,7 +1936,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of jobs
-    /// once that is durable. The policy stays. It needs the grant #*.
+    /// once that is durable. The policy stays. It needs the permission #*.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -2362,7 +2362,7 @@ public partial class QueueClient
     /// <summary>
     /// Stops the deliveries of a queue or of one group, and returns once that is durable. Without a time, the pause
     /// lasts until resume is called. It replaces an earlier call. Sending, running jobs and expiry continue. It needs
-    /// the grant #*.
+    /// the permission #*.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -2398,7 +2398,7 @@ public partial class QueueClient
 {
     /// <summary>
     /// Ends the pause of a queue or of one group, including a handler's, and returns once that is durable. Resuming a
-    /// queue leaves its paused groups paused. It needs the grant #*.
+    /// queue leaves its paused groups paused. It needs the permission #*.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
     /// </summary>
     /// <param name="route">The queue.</param>
@@ -2943,8 +2943,8 @@ public sealed record StreamDeleteOptions
 public partial class StreamClient
 {
     /// <summary>
-    /// Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*. An
-    /// unknown stream counts as deleted. A stream that is created again continues at its old offset.
+    /// Deletes a stream with all its records, and returns once that is durable. It needs a permission that ends in #*.
+    /// An unknown stream counts as deleted. A stream that is created again continues at its old offset.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.session_already_active, stream.backend_error, storage.corrupt.
     /// </summary>
@@ -3270,7 +3270,7 @@ public partial class StreamClient
     /// <summary>
     /// Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older records
     /// are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A limit above
-    /// that rule is rejected. It needs the grant #*.
+    /// that rule is rejected. It needs the permission #*.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
     /// stream.backend_error, storage.corrupt.
     /// </summary>

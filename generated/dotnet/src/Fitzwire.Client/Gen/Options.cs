@@ -266,8 +266,8 @@ public sealed record StepOptions
     public TimeSpan Timeout { get; init; }
 
     /// <summary>
-    /// Marks a step that a deploy has added for all jobs, including those that have already passed this point. Without
-    /// the mark, such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
+    /// Says that a deploy has added this step for all jobs, including those that have already passed this point.
+    /// Otherwise such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
     /// ask the flow whether it is patched instead. The default is false.
     /// </summary>
     public bool Added { get; init; }
@@ -319,8 +319,8 @@ public sealed record ReceiveOptions
 public sealed record RetryOptions
 {
     /// <summary>
-    /// How long the broker delays the job, rounded up to milliseconds. The default, which zero also selects, is the
-    /// broker's backoff, which grows with the job's attempts.
+    /// How long the broker delays the job, rounded up to milliseconds. It is at most a year (queue_retry_delay_ms_max).
+    /// The default, which zero also selects, is the broker's backoff, which grows with the job's attempts.
     /// </summary>
     public TimeSpan Delay { get; init; }
 

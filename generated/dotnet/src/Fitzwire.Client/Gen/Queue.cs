@@ -4039,7 +4039,7 @@ internal sealed record QueueConfigureRequest
     /// </summary>
     public ulong? KeepFinished { get; init; }
 
-    /// <summary>How long a dead letter stays, or 0 for ever; in milliseconds, at most queue_keep_ms_max.</summary>
+    /// <summary>How long a dead letter stays, or 0 for no limit; in milliseconds, at most queue_keep_ms_max.</summary>
     public ulong? KeepDead { get; init; }
 
     /// <summary>

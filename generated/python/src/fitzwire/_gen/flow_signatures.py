@@ -61,9 +61,9 @@ class Flow:
         timeout: How long one try may run before it is cancelled. If it still returns a value within another 5 seconds
         (queue_timeout_grace), that counts. If it still runs then, no further try begins. The default, which zero also
         selects, is no limit.
-        added: Marks a step that a deploy has added for all jobs, including those that have already passed this point.
-        Without the mark, such a job is delayed as diverged. Later runs are not checked for the step. To leave those
-        jobs out, ask the flow whether it is patched instead. The default is false.
+        added: Says that a deploy has added this step for all jobs, including those that have already passed this point.
+        Otherwise such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
+        ask the flow whether it is patched instead. The default is false.
         """
         return self._step(name, fn, type, options={"attempts": attempts, "timeout": timeout, "added": added})
 

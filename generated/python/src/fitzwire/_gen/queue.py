@@ -3229,7 +3229,7 @@ class QueueConfigureRequest:
     day; in milliseconds, at most queue_keep_ms_max.
     """
     keep_dead: int | None = None
-    """How long a dead letter stays, or 0 for ever; in milliseconds, at most queue_keep_ms_max."""
+    """How long a dead letter stays, or 0 for no limit; in milliseconds, at most queue_keep_ms_max."""
     group_rate: int | None = None
     """The most deliveries of each group in each group_rate_period, or 0 for no limit; at most queue_rate_max."""
     group_rate_period: int | None = None

@@ -1597,7 +1597,7 @@ class QueueMethods:
     async def configure(self, route: str, *, paused: bool | None = None, concurrency: int | None = None, rate: int | None = None, rate_period: Seconds | timedelta | None = None, burst: int | None = None, group_concurrency: int | None = None, max_attempts: int | None = None, first_backoff: Seconds | timedelta | None = None, longest_backoff: Seconds | timedelta | None = None, keep_finished: Seconds | timedelta | None = None, keep_dead: Seconds | timedelta | None = None, group_rate: int | None = None, group_rate_period: Seconds | timedelta | None = None, hold_on_dead: bool | None = None, endings: str | None = None, group_burst: int | None = None, group_max_waiting: int | None = None, keep_history: bool | None = None) -> None:
         """Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero
         resets a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs
-        the grant #*.
+        the permission #*.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue. It need not exist.
         paused: Whether nothing is delivered. Sending, running jobs and expiry continue. The default is unset.
@@ -1621,7 +1621,7 @@ class QueueMethods:
         keep_finished: How long the record of a completed or cancelled job stays. With 0, only a job with a result
         leaves one, for a day. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000
         ms (queue_keep_ms_max). The default is unset.
-        keep_dead: How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never
+        keep_dead: How long a dead letter stays, or 0 for no limit. It is a whole number of milliseconds and is never
         rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
         group_rate: The most deliveries of each group in each group_rate_period, or 0 for no limit. The maximum is
         1000000 (queue_rate_max). The default is unset.
@@ -1676,7 +1676,7 @@ class QueueMethods:
 
     async def purge(self, route: str, *, finished_only: bool | None = False, free_slots: bool | None = False) -> int:
         """Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
-        jobs once that is durable. The policy stays. It needs the grant #*.
+        jobs once that is durable. The policy stays. It needs the permission #*.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         finished_only: Remove only the records of finished jobs, and return their number. The default is false.
@@ -1882,7 +1882,7 @@ class QueueMethods:
     async def pause(self, route: str, *, group: str | None = "", duration: Seconds | timedelta | None = None, until: Instant | None = None) -> None:
         """Stops the deliveries of a queue or of one group, and returns once that is durable. Without a time, the pause
         lasts until resume is called. It replaces an earlier call. Sending, running jobs and expiry continue. It
-        needs the grant #*.
+        needs the permission #*.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         group: Pause only this group. It need not have a job. The limit is 4096 bytes (queue_group_bytes_max). The
@@ -1902,7 +1902,7 @@ class QueueMethods:
 
     async def resume(self, route: str, *, group: str | None = "") -> None:
         """Ends the pause of a queue or of one group, including a handler's, and returns once that is durable. Resuming
-        a queue leaves its paused groups paused. It needs the grant #*.
+        a queue leaves its paused groups paused. It needs the permission #*.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
         group: Resume this group instead of the queue. The limit is 4096 bytes (queue_group_bytes_max). The default

@@ -26,8 +26,8 @@ class StepOptions(TypedDict, total=False):
     selects, is no limit.
     """
     added: bool | None
-    """Marks a step that a deploy has added for all jobs, including those that have already passed this point. Without
-    the mark, such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
+    """Says that a deploy has added this step for all jobs, including those that have already passed this point.
+    Otherwise such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
     ask the flow whether it is patched instead. The default is false.
     """
 

@@ -182,8 +182,8 @@ class StreamMethods:
         self._engine = engine
 
     async def delete(self, route: str) -> None:
-        """Deletes a stream with all its records, and returns once that is durable. It needs a grant that ends in #*. An
-        unknown stream counts as deleted. A stream that is created again continues at its old offset.
+        """Deletes a stream with all its records, and returns once that is durable. It needs a permission that ends in
+        #*. An unknown stream counts as deleted. A stream that is created again continues at its old offset.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
         stream.session_already_active, stream.backend_error, storage.corrupt.
         route: The stream.
@@ -329,7 +329,7 @@ class StreamMethods:
     async def set_retention(self, route: str, *, max_age: Seconds | timedelta | None = None, max_bytes: int | None = None) -> StreamRetention:
         """Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older
         records are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A
-        limit above that rule is rejected. It needs the grant #*.
+        limit above that rule is rejected. It needs the permission #*.
         The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
         stream.invalid_setting, stream.backend_error, storage.corrupt.
         route: The stream. It need not exist.
