@@ -2,7 +2,8 @@
 # Run by ./task sdk:one-edit in the root of the source tree, which it does not change. It edits the spec in a copy,
 # generates, builds the SDKs and their drivers there, and lets the conformance suite use everything that is new.
 #
-# With the argument "short" it tests only the Go SDK, and only toolkit.patch, stored.patch and the new domain.
+# With the argument "short" it tests only the Go SDK, and only toolkit.patch, stored.patch, option.patch and the new
+# domain.
 set -eu
 form=${1:-full}
 root=$PWD
@@ -80,9 +81,14 @@ git add sdk-templates
 apply toolkit.patch spec
 # A job option and a queue setting in a new data format.
 apply stored.patch 'spec|broker/store/format.go'
+# An option of consume. What it does is the one line in each worker that reads it. Nothing else is written by hand.
+apply option.patch spec
+git apply --index --unidiff-zero "$edits/workers.patch"
+cp "$edits/ONE-EDIT-OPTION.yaml" conformance/scenarios/client/
 "$programs/fitzgen" new domain counter
 scenarios=METHOD-CALLS,METHOD-ERRORS,METHOD-LONG-POLLS,METHOD-SUBSCRIPTIONS,METHOD-CAPABILITIES
 scenarios=$scenarios,METHOD-JOB-BATCHES,METHOD-JOB-COMMITS,METHOD-JOB-OUTBOX,CLIENT-IN-FLIGHT,COUNTER-SDK,COUNTER-BROKER
+scenarios=$scenarios,ONE-EDIT-OPTION
 
 if [ "$form" = short ]; then
   "$programs/fitzgen" gen >/dev/null
@@ -114,6 +120,10 @@ else
       *) fail "$package: the documentation of the methods lacks \"$text\"" ;;
       esac
     done
+  done
+
+  for package in generated/go/fitz generated/typescript generated/python generated/rust generated/dotnet; do
+    grep -rqF 'How many handlers run beyond the concurrency.' "$package" || fail "$package does not document spare_slots"
   done
 
   cp "$edits/ONE-EDIT.yaml" conformance/scenarios/client/
