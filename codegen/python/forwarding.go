@@ -8,13 +8,14 @@ import (
 )
 
 // forwarded is a hand-written async class whose blocking form inherits a generated method for each one that it does not
-// define itself. The async method's signature and summary are the description of both.
+// define itself. The async method's signature and docstring are the description of both.
 type forwarded struct {
 	class           string
 	async, blocking string // modules
 	target          string // for a client, the expression for the async object; it is empty for a handle
 	timed           string // the methods whose blocking forms have a timeout as a further parameter
 	lost            string // for what can be lost, the error that says so; its base class TenureHandle has release
+	hasHandlers     bool   // the blocking form runs handlers in threads
 }
 
 // blockingHandles are the blocking classes that wrap one async object.
@@ -24,10 +25,10 @@ var blockingHandles = []forwarded{
 	{class: "KvTransaction", async: "_kv/transaction", blocking: "sync/_kv"},
 	{class: "Lease", async: "_lease/handle", blocking: "sync/_lease", lost: "LeaseLost"},
 	{class: "Outbox", async: "_queue/outbox", blocking: "sync/_outbox", timed: "wait"},
-	{class: "QueueConsumer", async: "_queue/consumer", blocking: "sync/_consumer", timed: "wait drain"},
+	{class: "QueueConsumer", async: "_queue/consumer", blocking: "sync/_consumer", timed: "wait drain", hasHandlers: true},
 	{class: "QueueMessage", async: "_queue/message", blocking: "sync/_consumer"},
 	{class: "RpcRequest", async: "_rpc/invocation", blocking: "sync/_worker"},
-	{class: "RpcWorker", async: "_rpc/worker", blocking: "sync/_worker", timed: "drain"},
+	{class: "RpcWorker", async: "_rpc/worker", blocking: "sync/_worker", timed: "drain", hasHandlers: true},
 	{class: "StreamWriter", async: "_stream/client", blocking: "sync/_stream"},
 }
 
@@ -84,14 +85,19 @@ func (c forwarded) onLoop(bridge, member string) string {
 }
 
 func (f *file) forwardedDoc(c forwarded, h *header, more ...string) {
-	f.docstring("        ", slices.Concat([]string{h.summary()}, more,
+	paragraphs := strings.Split(strings.ReplaceAll(h.doc, "`aclose`", "`close`"), "\n\n")
+	f.docstring("        ", slices.Concat(paragraphs, more,
 		[]string{"It is the blocking form of `fitzwire." + c.class + "." + h.name + "`."})...)
 }
 
 func (f *file) forwardClose(c forwarded, h *header) {
 	f.P("")
 	f.P("    def close(self) -> None:")
-	f.forwardedDoc(c, h)
+	var more []string
+	if c.hasHandlers {
+		more = append(more, "It does not wait for the handlers, whose threads run until they return.")
+	}
+	f.forwardedDoc(c, h, more...)
 	f.P("        self._loop.end(self._inner.aclose)")
 	f.P("")
 	f.P("    def __enter__(self) -> %s:", f.use("typing", "Self"))

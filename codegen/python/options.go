@@ -200,7 +200,7 @@ func (f *file) checkedOption(t *descriptor.OptionsType, o *descriptor.Option) st
 	case o.Kind == descriptor.BoolOption:
 		checked = "bool(value)"
 	case o.Kind == descriptor.StringsOption:
-		checked, unset = fmt.Sprintf("%s(%s, value)", f.use(".._core.method", "encode_items"), quoted(optionName(o))), "()"
+		return fmt.Sprintf("%s = %s(%s, value or ())", annotation, f.use(".._core.method", "encode_items"), quoted(optionName(o)))
 	}
 	switch {
 	case unset != "":

@@ -80,12 +80,6 @@ func (o outline) method(class, name string) *header {
 	return nil
 }
 
-// summary returns the first paragraph of the docstring.
-func (h *header) summary() string {
-	first, _, _ := strings.Cut(h.doc, "\n\n")
-	return first
-}
-
 // arguments returns what passes a method's parameters on to another one.
 func arguments(parameters []string) (passed []string) {
 	byKeyword := false

@@ -30,6 +30,7 @@ class GeneratedDomains:
 
     def status_changes(self) -> Items[ConnStatus]:
         """Yields the current state and then every change, until the client is closed.
+        A slow reader misses the oldest changes and sees how many.
         It is the blocking form of `fitzwire.Client.status_changes`.
         """
         return self._connection.items(lambda _client: _client.status_changes())
@@ -42,24 +43,38 @@ class GeneratedDomains:
 
     def commit(self, commit: Commit) -> list[int]:
         """Stores all parts of a commit or none, and returns one result for each part once they are durable.
+        If the broker rejects a part, the error is the one that the part would get alone, and its `part` is the
+        index. The commit waits for open transactions on its routes, at most for the request timeout. After an error
+        with the outcome `unknown`, or a cancellation, it may have been stored. In a queue handler, use
+        `QueueMessage.commit`.
         It is the blocking form of `fitzwire.Client.commit`.
         """
         return self._connection.run(lambda _client: _client.commit(commit))
 
     def upload(self, route: str, source: Content) -> Attachment:
         """Stores a payload of any size for a route of a queue, keyspace or stream, and returns it as an attachment.
+        The source is bytes, a binary file (blocking or async), or an iterable or async iterable of bytes. What may
+        block is read in a thread. Memory use does not depend on the size. Send the attachment within a minute
+        (attachment_idle_ms), or the broker removes it.
+        The transfer resumes after a lost connection. It raises `attachment.aborted` if the source fails, and
+        `attachment.not_found` if the broker restarts.
         It is the blocking form of `fitzwire.Client.upload`.
         """
         return self._connection.run(lambda _client: _client.upload(route, source))
 
     def download(self, attachment: Attachment) -> Items[bytes]:
         """Yields the content of an attachment in blocks. The loop ends only after the whole payload, or raises.
+        The transfer starts with the first read, is never far ahead of the reader, and resumes after a lost
+        connection. It is cancelled when a read is, or when the generator is closed or dropped. The attachment of a
+        call can be read once, and does not resume.
         It is the blocking form of `fitzwire.Client.download`.
         """
         return self._connection.items(lambda _client: _client.download(attachment))
 
     def sync(self, level: Level) -> None:
         """Waits until every write that has succeeded so far, including buffered ones, has reached a level.
+        It raises `commit.level_unreachable` if this broker cannot reach the level. If the broker has restarted since
+        writes that no sync has covered, it raises `conn.lost` with the outcome `unknown`, once.
         It is the blocking form of `fitzwire.Client.sync`.
         """
         return self._connection.run(lambda _client: _client.sync(level))

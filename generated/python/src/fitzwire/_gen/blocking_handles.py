@@ -36,12 +36,15 @@ class HeldKey(TenureHandle[fitzwire.HeldKey, fitzwire.FitzError]):
     @property
     def version(self) -> int:
         """The version with which the key was inserted, which is the fencing token.
+        It rises with every holder, even across restarts, and `set_value` does not change it. Pass it to
+        `Commit.check`, and the commit fails once the key is gone or has another holder.
         It is the blocking form of `fitzwire.HeldKey.version`.
         """
         return self._inner.version
 
     def set_value(self, value: Data) -> None:
         """Changes the key's value and keeps the hold. It returns once that is durable, and has the outcomes of `put`.
+        It raises `kv.hold_lost` if the key was lost, and `handle.stale` if it was released.
         It is the blocking form of `fitzwire.HeldKey.set_value`.
         """
         return self._run(lambda _inner: _inner.set_value(value))
@@ -52,6 +55,8 @@ class InventoryObserver(Handle[fitzwire.InventoryObserver]):
 
     def changes(self) -> Items[InventoryChange]:
         """Yields what changes, beginning with a reset to the current inventory as soon as there is one.
+        Every loop gets every change; one that is too slow loses what it has not read and gets a reset instead. The
+        loop ends when the observer is closed, and raises when the observer has failed.
         It is the blocking form of `fitzwire.InventoryObserver.changes`.
         """
         return self._items(lambda _inner: _inner.changes())
@@ -161,6 +166,7 @@ class KvTransaction(Handle[fitzwire.KvTransaction]):
 
     def scan(self, *, prefix: Data | None = None, start: Data | None = None, end: Data | None = None, reverse: bool | None = False, page_size: int | None = None) -> Items[KvPair]:
         """Yields the pairs with the prefix and start <= key < end, in ascending order or in reverse.
+        An empty end is none. It asks for at most page_size pairs at a time, by default for what fits a reply.
         It is the blocking form of `fitzwire.KvTransaction.scan`.
         """
         return Items(self._loop, self._inner.scan(prefix=prefix, start=start, end=end, reverse=reverse, page_size=page_size))
@@ -179,6 +185,8 @@ class Lease(TenureHandle[fitzwire.Lease, fitzwire.LeaseLost]):
     @property
     def fencing_token(self) -> int:
         """A number that grows with every grant of the route, also across broker restarts.
+        A resource that rejects smaller tokens than it has seen is safe from holders that do not know yet that they
+        lost the lease.
         It is the blocking form of `fitzwire.Lease.fencing_token`.
         """
         return self._get(lambda _inner: _inner.fencing_token)
@@ -192,6 +200,7 @@ class Lease(TenureHandle[fitzwire.Lease, fitzwire.LeaseLost]):
 
     def extend(self, ttl: Seconds | timedelta) -> None:
         """Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease.
+        A failure does not end the lease unless the broker answers that it is gone.
         It is the blocking form of `fitzwire.Lease.extend`.
         """
         return self._run(lambda _inner: _inner.extend(ttl))
@@ -202,6 +211,7 @@ class Outbox(Handle[fitzwire.Outbox]):
 
     def put(self, body: Data) -> int:
         """Copies a message into the outbox and returns its number, from 1, without waiting for the broker.
+        It returns 0 if the message was dropped. A cancelled call may have added its message.
         It is the blocking form of `fitzwire.Outbox.put`.
         """
         return self._run(lambda _inner: _inner.put(body))
@@ -214,6 +224,8 @@ class Outbox(Handle[fitzwire.Outbox]):
 
     def wait(self, number: int, level: Level, timeout: Seconds | timedelta | None = None) -> None:
         """Waits until a message has reached a level, which must not be above the outbox's.
+        It raises `conn.lost` with the outcome `unknown` if `in_doubt="drop"` has abandoned the message, and the
+        outbox's error if that ended first.
         After the timeout it raises TimeoutError, and the work that it waits for continues.
         It is the blocking form of `fitzwire.Outbox.wait`.
         """
@@ -221,6 +233,8 @@ class Outbox(Handle[fitzwire.Outbox]):
 
     def drain(self, timeout: Seconds | timedelta | None = None) -> OutboxCounts:
         """Takes no more messages, waits until all have reached the outbox's level, and returns the counts.
+        After the timeout it abandons the rest, which are counted as unknown or unsent. Without a timeout it outwaits
+        any outage. When it is cancelled, the outbox continues to send.
         It is the blocking form of `fitzwire.Outbox.drain`.
         """
         return self._run(lambda _inner: _inner.drain(timeout))
@@ -230,7 +244,9 @@ class QueueConsumer(Handle[fitzwire.QueueConsumer]):
     """The generated methods of `fitzwire.sync.QueueConsumer`."""
 
     def wait(self, timeout: Seconds | timedelta | None = None) -> None:
-        """Returns when the consumer and its handlers have ended after `drain` or `aclose`.
+        """Returns when the consumer and its handlers have ended after `drain` or `close`.
+        It raises `conn.closed` when the client was closed, `auth.rejected` when an expired JWT has closed it, or the
+        error that has stopped the consumer.
         After the timeout it raises TimeoutError, and the work that it waits for continues.
         It is the blocking form of `fitzwire.QueueConsumer.wait`.
         """
@@ -238,12 +254,14 @@ class QueueConsumer(Handle[fitzwire.QueueConsumer]):
 
     def resize(self, concurrency: int) -> None:
         """Changes how many handlers run at a time, from 0 to 65,536. With 0 it reserves no more messages.
+        Running handlers continue, even if there are more of them.
         It is the blocking form of `fitzwire.QueueConsumer.resize`.
         """
         return self._get(lambda _inner: _inner.resize(concurrency))
 
     def drain(self, timeout: Seconds | timedelta | None = None) -> None:
         """Ends the consumer in order: it reserves nothing more, and its handlers finish. It then ends like `wait`.
+        Prefetched messages are released. When this is cancelled, the handlers continue until `close`.
         After the timeout it raises TimeoutError, and the work that it waits for continues.
         It is the blocking form of `fitzwire.QueueConsumer.drain`.
         """
@@ -251,6 +269,8 @@ class QueueConsumer(Handle[fitzwire.QueueConsumer]):
 
     def close(self) -> None:
         """Ends the consumer at once: its handlers are cancelled, and their messages are released.
+        It uses no attempt, and does not wait for the handlers.
+        It does not wait for the handlers, whose threads run until they return.
         It is the blocking form of `fitzwire.QueueConsumer.aclose`.
         """
         self._loop.end(self._inner.aclose)
@@ -268,42 +288,70 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
     @property
     def reservation_token(self) -> int:
         """Identifies this delivery's reservation for `QueueClient.await_step`.
+        A program that uses `receive` calls that method. A handler uses `flow` instead.
         It is the blocking form of `fitzwire.QueueMessage.reservation_token`.
         """
         return self._inner.reservation_token
 
     def extend(self, reservation: Seconds | timedelta) -> None:
         """Lets the reservation expire after the given whole seconds from now, which may be sooner than before.
+        So a message that is extended and forgotten is delivered again after that time. In a later session it fails
+        with `handle.stale`.
         It is the blocking form of `fitzwire.QueueMessage.extend`.
         """
         return self._run(lambda _inner: _inner.extend(reservation))
 
     def set_result(self, body: Data) -> None:
         """Sets the result for the job's record, which `QueueClient.get` and `QueueClient.wait` return.
+        A handler can also return its result. A job with a result keeps its record for a day, unless it or the
+        queue's policy has `keep_finished`.
+        It sends nothing: the last result is stored when the message is completed or committed, and is discarded with
+        any other outcome. It fails with `handle.stale` once the delivery has an outcome, and with `config.invalid`
+        above 16 MiB (queue_value_bytes_max). If the latter escapes a handler, its job becomes a dead letter, because
+        a retry would repeat the work and fail again.
+        A result above 16 KiB (queue_result_bytes_max) is uploaded before the completion. If storage has no room for
+        it, a handler repeats the upload until it is cancelled. After `receive`, `complete` and `commit` fail with
+        `attachment.busy`, and can be called again.
         It is the blocking form of `fitzwire.QueueMessage.set_result`.
         """
         return self._get(lambda _inner: _inner.set_result(body))
 
     def progress(self, text: str) -> None:
         """Reports how far the job has come, for `QueueClient.get`, and returns when the broker has answered.
+        The text is cut to 256 bytes (queue_progress_bytes_max), and the broker holds it in memory until the
+        reservation ends. It fails with `handle.stale` once the delivery has an outcome. The broker rejects it with
+        `queue.inflight_expired` if the reservation has ended, and with `queue.message_not_found` if the job was
+        cancelled. In a handler, a lost connection or a transient error is only reported, as
+        `fitz.queue.request_failed`.
         It is the blocking form of `fitzwire.QueueMessage.progress`.
         """
         return self._run(lambda _inner: _inner.progress(text))
 
     def complete(self) -> None:
         """Removes the message for good.
+        A handler calls it to confirm that its work is done although it was cancelled. For a message from `receive`,
+        it fails with `handle.stale` in a later session.
         It is the blocking form of `fitzwire.QueueMessage.complete`.
         """
         return self._run(lambda _inner: _inner.complete())
 
     def commit(self, commit: Commit) -> list[int]:
         """Stores the parts of a commit and completes the message, all or nothing, so that the job takes effect once.
+        It returns the results of the parts, like `Client.commit`. The builder may be empty, and is not changed. It
+        also works after a reconnect. If the message is already gone, nothing is stored and it raises
+        `queue.message_not_found`. After that error or a success, a handler's result settles nothing. After any other
+        error the delivery has no outcome yet, and you can commit again.
         It is the blocking form of `fitzwire.QueueMessage.commit`.
         """
         return self._run(lambda _inner: _inner.commit(commit))
 
     def retry(self, reason: str, *, delay: Seconds | timedelta | None = 0, undecodable: bool | None = False) -> None:
         """Ends this attempt as failed, and returns once that is durable.
+        The message is redelivered after the delay, which is rounded up to milliseconds. Zero selects the broker's
+        backoff. After its last attempt it becomes a dead letter. The reason is the next delivery's `last_error`, and
+        is cut to 1024 bytes.
+        `undecodable` reports that this worker cannot decode the body, which a newer one may. A message without a
+        limit of attempts becomes a dead letter after an hour of such retries (queue_undecodable_ms).
         It is the blocking form of `fitzwire.QueueMessage.retry`.
         """
         return self._run(lambda _inner: _inner.retry(reason, delay=delay, undecodable=undecodable))
@@ -322,6 +370,10 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
 
     def pause(self, duration: Seconds | timedelta, *, whole_queue: bool | None = False) -> None:
         """Releases the job without using an attempt, and pauses its group for all workers, as after an HTTP 429.
+        With `whole_queue`, or if the job has no group, it pauses the queue. The job keeps its position, running
+        handlers continue, and a longer pause is never shortened. The duration is rounded up to milliseconds, and is
+        at most a day (queue_worker_pause_ms_max).
+        It is the delivery's outcome, like `snooze`.
         It is the blocking form of `fitzwire.QueueMessage.pause`.
         """
         return self._run(lambda _inner: _inner.pause(duration, whole_queue=whole_queue))
@@ -334,6 +386,7 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
 
     def results(self, name: str) -> Items[QueueStepJob]:
         """Yields the jobs of a step with their states and results, in the order of sending. It waits for none of them.
+        The jobs that a commit's `after` names are the step "after".
         It is the blocking form of `fitzwire.QueueMessage.results`.
         """
         return Items(self._loop, self._inner.results(name))
@@ -344,12 +397,16 @@ class RpcRequest(Handle[fitzwire.RpcRequest]):
 
     def send(self, body: Data) -> None:
         """Sends a frame of the answer ahead of the result.
+        It waits while the broker has a large backlog, but never for the caller. The body is copied, a string as
+        UTF-8. A frame that still waits when its handler ends is not sent. Once that is cancelled, it raises
+        CancelledError. A body above 64 KiB does wait until the caller has read it.
         It is the blocking form of `fitzwire.RpcRequest.send`.
         """
         return self._run(lambda _inner: _inner.send(body))
 
     def upload(self, source: Content) -> None:
         """Sends a payload of any size to the caller's download, and returns when the caller has read all of it.
+        The source is as for `Client.upload`. If the caller has given no download, its call fails.
         It is the blocking form of `fitzwire.RpcRequest.upload`.
         """
         return self._run(lambda _inner: _inner.upload(source))
@@ -360,6 +417,8 @@ class RpcWorker(Handle[fitzwire.RpcWorker]):
 
     def drain(self, timeout: Seconds | timedelta | None = None) -> None:
         """Ends the worker in order: it gets no new calls, and those that it has are finished.
+        When this is cancelled, the handlers continue until `close`. It raises `auth.rejected` if an expired JWT has
+        closed the client.
         After the timeout it raises TimeoutError, and the work that it waits for continues.
         It is the blocking form of `fitzwire.RpcWorker.drain`.
         """
@@ -367,6 +426,8 @@ class RpcWorker(Handle[fitzwire.RpcWorker]):
 
     def close(self) -> None:
         """Ends the worker at once: its handlers are cancelled, and their calls fail with `rpc.worker_not_found`.
+        It does not wait for the handlers.
+        It does not wait for the handlers, whose threads run until they return.
         It is the blocking form of `fitzwire.RpcWorker.aclose`.
         """
         self._loop.end(self._inner.aclose)
@@ -390,6 +451,9 @@ class StreamWriter(Handle[fitzwire.StreamWriter]):
 
     def append(self, *entries: StreamEntry) -> int:
         """Appends like `StreamClient.append`, or raises `stream.concurrency_conflict` if the log is at another offset.
+        Only a success moves the writer. So records whose outcome is unknown can be appended again without being
+        stored twice: for the only writer of a log, unless it is buffered, the conflict then means that they were
+        stored the first time.
         It is the blocking form of `fitzwire.StreamWriter.append`.
         """
         return self._run(lambda _inner: _inner.append(*entries))

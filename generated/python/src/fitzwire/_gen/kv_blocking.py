@@ -53,6 +53,7 @@ class BlockingKvMethods(Domain):
 
     def get_many(self, route: str, keys: Iterable[Data]) -> list[KvEntry | None]:
         """Returns the result of `get_entry` for each key, in their order, all as of one moment.
+        It takes one request if the keys and their entries each fit 64 KiB, and otherwise a read-only transaction.
         It is the blocking form of `fitzwire.KvClient.get_many`.
         """
         keys = self._evaluated(keys)
@@ -60,12 +61,18 @@ class BlockingKvMethods(Domain):
 
     def put(self, route: str, key: Data, value: Data, *, buffered: bool | None = False, attachment: Attachment | None = None) -> None:
         """Sets the value of a key, and clears its time to live.
+        It waits for an open `update` of the route, and has the outcomes and the option buffered of `update`.
+        attachment: A payload from `Client.upload` that is stored with the value. A later write of the key replaces
+        it.
         It is the blocking form of `fitzwire.KvClient.put`.
         """
         return self._connection.run(lambda _client: _client.kv.put(route, key, value, buffered=buffered, attachment=attachment))
 
     def set(self, route: str, key: Data, value: Data, *, ttl: Seconds | timedelta | None = None, if_version: int | None = None, buffered: bool | None = False, attachment: Attachment | None = None) -> int:
         """Sets the value of a key like `put`, and returns its new version.
+        ttl: How long the key lives, rounded up to milliseconds. With None or zero it does not expire. if_version:
+        The version that the key must have, or 0 if it must be absent. Otherwise nothing changes, and the call raises
+        `KvVersionConflict`. None sets no condition.
         It is the blocking form of `fitzwire.KvClient.set`.
         """
         return self._connection.run(lambda _client: _client.kv.set(route, key, value, ttl=ttl, if_version=if_version, buffered=buffered, attachment=attachment))
@@ -90,18 +97,25 @@ class BlockingKvMethods(Domain):
 
     def scan(self, route: str, *, prefix: Data | None = None, start: Data | None = None, end: Data | None = None, reverse: bool | None = False, page_size: int | None = None) -> Items[KvPair]:
         """Yields pairs like `KvTransaction.scan`, in a view of its own that does not see later writes.
+        The view lasts until a read is cancelled or the generator is exhausted, closed or dropped, at most for
+        kv_tx_age_ms.
         It is the blocking form of `fitzwire.KvClient.scan`.
         """
         return self._connection.items(lambda _client: _client.kv.scan(route, prefix=prefix, start=start, end=end, reverse=reverse, page_size=page_size))
 
     def watch(self, pattern: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
         """Yields a hint with the route for every commit to a keyspace that matches a pattern such as `kv://acme/*/*`.
+        The subscription is restored and has gaps, like one to notices.
         It is the blocking form of `fitzwire.KvClient.watch`.
         """
         return NoticeSubscription(self._connection.run(lambda _client: _client.kv.watch(pattern, buffer=buffer)))
 
     def watch_prefix(self, route: str, prefix: Data) -> Items[list[KvChange]]:
         """Yields the keys of a route that have a prefix: first all of them, then after a commit those that differ.
+        They are in the order of keys. Commits that follow each other closely may come as one. It continues across
+        reconnects and restarts, until an error, a cancelled read, or until the generator is closed or dropped.
+        It keeps the prefix in memory, at most obs_view_items_max keys, and receives only what has changed. It
+        rereads the whole prefix after a broker restart or a deleted range.
         It is the blocking form of `fitzwire.KvClient.watch_prefix`.
         """
         return self._connection.items(lambda _client: _client.kv.watch_prefix(route, prefix))

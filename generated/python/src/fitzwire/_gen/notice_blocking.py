@@ -15,18 +15,28 @@ class BlockingNoticeMethods(Domain):
 
     def publish(self, route: str, body: Data) -> None:
         """Hands a notice to the session.
+        It does not wait for the broker, unless that has a large backlog; `flush` reports whether it took the notice.
+        The body is copied, a string as UTF-8. Notices are sent in the order in which their calls begin to run. That
+        of a cancelled call may have been sent before, and is never sent later.
+        A rejected notice is logged. If the permission was missing, the next publish to that route raises
+        Unauthorized and sends nothing, unless `flush` has returned the rejection.
         It is the blocking form of `fitzwire.NoticeClient.publish`.
         """
         return self._connection.run(lambda _client: _client.notice.publish(route, body))
 
     def flush(self) -> list[NoticeRefusal]:
         """Waits until the broker has accepted or rejected every notice that was published before.
+        Returns the rejections since the last `flush`. It fails once with `conn.lost` when a session has ended before
+        that was known.
         It is the blocking form of `fitzwire.NoticeClient.flush`.
         """
         return self._connection.run(lambda _client: _client.notice.flush())
 
     def subscribe(self, pattern: str, *, buffer: int | None = SUBSCRIPTION_BUFFER, no_echo: bool | None = False) -> NoticeSubscription:
         """Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
+        When more than the buffer holds stay unread, the oldest are dropped. After a reconnect the subscription
+        resumes automatically. Both leave a gap. What the broker drops for a slow connection is a gap too.
+        With `no_echo` the broker leaves out the notices that this client publishes, also after a reconnect.
         It is the blocking form of `fitzwire.NoticeClient.subscribe`.
         """
         return NoticeSubscription(self._connection.run(lambda _client: _client.notice.subscribe(pattern, buffer=buffer, no_echo=no_echo)))

@@ -603,6 +603,7 @@ class BlockingQueueMethods(Domain):
 
     def subscribe(self, pattern: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
         """Yields a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern.
+        The subscription is restored and has gaps, like one to notices. A consumer does not need it.
         It is the blocking form of `fitzwire.QueueClient.subscribe`.
         """
         return NoticeSubscription(self._connection.run(lambda _client: _client.queue.subscribe(pattern, buffer=buffer)))

@@ -68,9 +68,9 @@ class CheckedReadOptions:
         value = given.get("from_")
         self.from_: int = 0 if value is None else check_number("from_", value, 0, None)
         value = given.get("types")
-        self.types: Iterable[str] = () if value is None else encode_items("types", value)
+        self.types: Iterable[str] = encode_items("types", value or ())
         value = given.get("except_types")
-        self.except_types: Iterable[str] = () if value is None else encode_items("except_types", value)
+        self.except_types: Iterable[str] = encode_items("except_types", value or ())
         value = given.get("type_prefix")
         self.type_prefix: str | None = value
         value = given.get("page_size")

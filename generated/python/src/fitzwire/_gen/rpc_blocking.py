@@ -21,12 +21,27 @@ class BlockingRpcMethods(Domain):
 
     def call(self, route: str, body: Data, *, timeout: Seconds | timedelta | None = None, upload: Content | None = None, download: Writable | None = None, headers: Mapping[str, str] | None = None) -> bytes:
         """Returns the answer of one worker of the route, all its frames joined. A string is sent as UTF-8.
+        The timeout, by default the request timeout, limits the whole call and is the budget of its handler; the
+        broker allows at most its rpc_deadline_ms. Cancelling the task cancels the call.
+        It fails with `rpc.route_not_registered` when there is no worker, and with `rpc.backend_error` when the
+        handler has failed. The `outcome` of its error says whether a worker may have run it. The client resends a
+        call only if a draining broker has rejected it.
+        headers: Strings that the handler reads from its request: at most 32 (rpc_headers_max), and 8 KiB in all.
+        upload: A source as for `Client.upload`, which the handler reads as its request's `attachment` while it is
+        being sent. Only a worker with the option attachments gets such a call. download: A binary file, blocking or
+        async, that receives what the handler passes to its request's `upload`. It is flushed and not closed, and
+        after an error it may hold only a part.
+        With upload or download there is no default timeout: the call lasts while frames or blocks keep coming.
         It is the blocking form of `fitzwire.RpcClient.call`.
         """
         return self._connection.run(lambda _client: _client.rpc.call(route, body, timeout=timeout, upload=upload, download=download, headers=headers))
 
     def stream(self, route: str, body: Data, *, timeout: Seconds | timedelta | None = None, upload: Content | None = None, download: Writable | None = None, headers: Mapping[str, str] | None = None) -> Items[bytes]:
         """Makes a call like `call`, and yields its frames. Without a timeout it lasts while frames keep coming.
+        The call is made with the first read. It is cancelled when a read is, or when the generator is closed or
+        dropped, as by leaving `async for frame in client.rpc.stream(...)`.
+        Nothing slows the worker down. A loop that is far too slow fails with `request.overload`, and the broker
+        fails a call whose connection is too slow for the frames.
         It is the blocking form of `fitzwire.RpcClient.stream`.
         """
         return self._connection.items(lambda _client: _client.rpc.stream(route, body, timeout=timeout, upload=upload, download=download, headers=headers))

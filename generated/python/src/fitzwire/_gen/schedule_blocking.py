@@ -107,6 +107,7 @@ class BlockingScheduleMethods(Domain):
 
     def subscribe(self, selector: str, *, buffer: int | None = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
         """Yields the occurrences whose routes match a selector such as `schedule://acme/**`, with the payload as body.
+        The subscription is restored and has gaps, like one to notices; an occurrence in a gap is not redelivered.
         It is the blocking form of `fitzwire.ScheduleClient.subscribe`.
         """
         return NoticeSubscription(self._connection.run(lambda _client: _client.schedule.subscribe(selector, buffer=buffer)))

@@ -179,6 +179,11 @@ class BlockingStreamMethods(Domain):
 
     def append(self, route: str, *entries: StreamEntry, buffered: bool | None = False, attachment: Attachment | None = None) -> int:
         """Stores records at the end of a log, all or none, and returns the offset of the first.
+        Without records it returns the next offset. Records that fit 64 KiB together take one request. More hold the
+        log until they are stored, and other appends wait, at most for the request timeout. After an error with the
+        outcome `unknown`, and after a cancellation, the records may have been stored. After any other error they
+        were not. buffered is that of `KvClient.update`.
+        attachment: A payload from `Client.upload` that is stored with the record. It needs exactly one entry.
         It is the blocking form of `fitzwire.StreamClient.append`.
         """
         return self._connection.run(lambda _client: _client.stream.append(route, *entries, buffered=buffered, attachment=attachment))
