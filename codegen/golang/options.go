@@ -107,7 +107,7 @@ func (g *lines) optionsType(t *descriptor.OptionsType) {
 
 func (g *lines) optionDoc(t *descriptor.OptionsType, o *descriptor.Option) string {
 	if o.Nullable && o.Value == nil {
-		return t.Describe(o, language, g.optionName) + " Nil selects it."
+		return t.Describe(o, language, g.optionName) + " A nil pointer selects the default."
 	}
 	if !o.DefaultTrue {
 		return t.Describe(o, language, g.optionName)
@@ -136,7 +136,7 @@ func (g *lines) complete(t *descriptor.OptionsType) {
 	if len(statements)+len(checks) == 0 {
 		return
 	}
-	g.P("\n// complete returns the options with their defaults filled in, and an error if one of them is invalid.")
+	g.P("\n// complete returns the options with their defaults filled in, and the error of the first invalid one.")
 	g.P("func (o *%s) complete() (all %[1]s, _ error) {", g.exported(t.Name))
 	g.P("if o != nil {\nall = *o\n}")
 	for _, statement := range statements {
@@ -148,7 +148,7 @@ func (g *lines) complete(t *descriptor.OptionsType) {
 	case 1:
 		g.P("return all, %s\n}", checks[0])
 	default:
-		g.P("return all, %s(\n%s,\n)\n}", g.use("errors", "Join"), strings.Join(checks, ",\n"))
+		g.P("return all, %s(\n%s,\n)\n}", g.use("cmp", "Or"), strings.Join(checks, ",\n"))
 	}
 }
 

@@ -5,7 +5,7 @@ package fitz
 // ClientStats is a snapshot of a client's work, for monitoring and for tests that look for leaks. The fields of type
 // uint64 count since Connect, and all others are 0 once the client is closed. The numbers are not read atomically.
 type ClientStats struct {
-	Pending       int // requests that are sent and whose last reply has not arrived, the given-up ones included
+	Pending       int // requests that are sent and whose last reply has not arrived, including cancelled ones
 	GivenUp       int // requests in flight that their callers have abandoned
 	Queued        int // calls that wait for a session
 	Leases        int // held

@@ -4,7 +4,6 @@ package fitz
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"time"
 
@@ -47,14 +46,14 @@ type ConsumeOptions struct {
 	NoTraces bool
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *ConsumeOptions) complete() (all ConsumeOptions, _ error) {
 	if o != nil {
 		all = *o
 	}
 	all.Concurrency = cmp.Or(all.Concurrency, sdk.DefaultQueueConcurrency)
 	all.Reservation = cmp.Or(all.Reservation, sdk.DefaultQueueReservation)
-	return all, errors.Join(
+	return all, cmp.Or(
 		checkRange("Concurrency", all.Concurrency, 1, bounds.QueueBatchMax),
 		checkRange("Reservation", all.Reservation, 1000*time.Millisecond, bounds.QueueReservationSecsMax*time.Second),
 		checkSeconds("Reservation", all.Reservation),
@@ -182,7 +181,7 @@ type ReadOptions struct {
 	SkipRemoved bool
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *ReadOptions) complete() (all ReadOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -208,12 +207,12 @@ type StepOptions struct {
 	Added bool
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *StepOptions) complete() (all StepOptions, _ error) {
 	if o != nil {
 		all = *o
 	}
-	return all, errors.Join(
+	return all, cmp.Or(
 		checkMinimum("Attempts", all.Attempts, 0),
 		checkMinimum("Timeout", all.Timeout, 0),
 	)
@@ -236,14 +235,14 @@ type ReceiveOptions struct {
 	Attachments bool
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *ReceiveOptions) complete() (all ReceiveOptions, _ error) {
 	if o != nil {
 		all = *o
 	}
 	all.Count = cmp.Or(all.Count, 1)
 	all.Reservation = cmp.Or(all.Reservation, sdk.DefaultQueueReservation)
-	return all, errors.Join(
+	return all, cmp.Or(
 		checkRange("Count", all.Count, 1, bounds.QueueBatchMax),
 		checkMinimum("Wait", all.Wait, 0),
 		checkSeconds("Wait", all.Wait),
@@ -264,7 +263,7 @@ type RetryOptions struct {
 	Undecodable bool
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *RetryOptions) complete() (all RetryOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -299,7 +298,7 @@ type OutboxOptions struct {
 	InDoubt OutboxInDoubt
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *OutboxOptions) complete() (all OutboxOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -309,7 +308,7 @@ func (o *OutboxOptions) complete() (all OutboxOptions, _ error) {
 	all.MaxMessages = cmp.Or(all.MaxMessages, sdk.DefaultOutboxMessages)
 	all.MaxBytes = cmp.Or(all.MaxBytes, sdk.DefaultOutboxBytes)
 	all.InDoubt = cmp.Or(all.InDoubt, OutboxInDoubtResend)
-	return all, errors.Join(
+	return all, cmp.Or(
 		checkWord("Full", all.Full, OutboxFullBlock, OutboxFullDrop, OutboxFullFail),
 		checkWord("Level", all.Level, LevelAccepted, LevelReplicated, LevelStored),
 		checkMinimum("MaxMessages", all.MaxMessages, 1),
@@ -329,7 +328,7 @@ type ServeOptions struct {
 	Attachments bool
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *ServeOptions) complete() (all ServeOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -350,7 +349,7 @@ type SubscribeOptions struct {
 	NoEcho bool
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *SubscribeOptions) complete() (all SubscribeOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -371,7 +370,7 @@ type ListOptions struct {
 	Cursor Cursor
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *ListOptions) complete() (all ListOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -406,7 +405,7 @@ type ObserveOptions struct {
 	MaxItems int
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *ObserveOptions) complete() (all ObserveOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -417,7 +416,7 @@ func (o *ObserveOptions) complete() (all ObserveOptions, _ error) {
 	all.PageSize = cmp.Or(all.PageSize, sdk.DefaultObserverPage)
 	all.ChangeBuffer = cmp.Or(all.ChangeBuffer, bounds.ObsChangeBuffer)
 	all.MaxItems = cmp.Or(all.MaxItems, bounds.ObsViewItemsMax)
-	return all, errors.Join(
+	return all, cmp.Or(
 		checkRange("ExpectedTTL", cmp.Or(all.ExpectedTTL, 1000*time.Millisecond), 1000*time.Millisecond, bounds.LeaseTTLSecsMax*time.Second),
 		checkRange("ReconcileMin", all.ReconcileMin, 1000*time.Millisecond, 3600000*time.Millisecond),
 		checkRange("ReconcileMax", all.ReconcileMax, 1000*time.Millisecond, 86400000*time.Millisecond),
@@ -448,7 +447,7 @@ type SetOptions struct {
 	// zero also selects, is forever.
 	TTL time.Duration
 	// The version that the key must have, or 0 if it must be absent. Otherwise nothing is written, and the error is
-	// kv.version_conflict. The default is no condition. Nil selects it.
+	// kv.version_conflict. The default is no condition. A nil pointer selects the default.
 	IfVersion *uint64
 	// Reports success before the fsync. A crash may then lose the writes of the last storage_flush_ms, each as a whole.
 	// The default is false.
@@ -458,7 +457,7 @@ type SetOptions struct {
 	Attachment *Attachment
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *SetOptions) complete() (all SetOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -483,7 +482,7 @@ type ScanOptions struct {
 	PageSize int
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *ScanOptions) complete() (all ScanOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -497,11 +496,11 @@ func (o *ScanOptions) complete() (all ScanOptions, _ error) {
 type HoldOptions struct {
 	// How long to wait for the key to be absent, before failing with kv.key_exists. Zero tries once. If the client is
 	// disconnected when a wait above zero is over, the error is request.timeout. The default is to wait until the call
-	// is cancelled. Nil selects it.
+	// is cancelled. A nil pointer selects the default.
 	Wait *time.Duration
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *HoldOptions) complete() (all HoldOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -517,11 +516,11 @@ type CommitPutOptions struct {
 	// zero also selects, is forever.
 	TTL time.Duration
 	// The version that the key must have, or 0 if it must be absent. Otherwise nothing is written, and the error is
-	// kv.version_conflict. The default is no condition. Nil selects it.
+	// kv.version_conflict. The default is no condition. A nil pointer selects the default.
 	IfVersion *uint64
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *CommitPutOptions) complete() (all CommitPutOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -538,7 +537,7 @@ type CommitInsertOptions struct {
 	TTL time.Duration
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *CommitInsertOptions) complete() (all CommitInsertOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -551,7 +550,7 @@ func (o *CommitInsertOptions) complete() (all CommitInsertOptions, _ error) {
 // Nil selects all defaults, and a field's zero value selects its default.
 type CommitDeleteOptions struct {
 	// The version that the key must have, or 0 if it must be absent. Otherwise nothing is written, and the error is
-	// kv.version_conflict. The default is no condition. Nil selects it.
+	// kv.version_conflict. The default is no condition. A nil pointer selects the default.
 	IfVersion *uint64
 }
 
@@ -564,7 +563,7 @@ type CommitIncrementOptions struct {
 	TTL time.Duration
 }
 
-// complete returns the options with their defaults filled in, and an error if one of them is invalid.
+// complete returns the options with their defaults filled in, and the error of the first invalid one.
 func (o *CommitIncrementOptions) complete() (all CommitIncrementOptions, _ error) {
 	if o != nil {
 		all = *o
@@ -576,7 +575,7 @@ func (o *CommitIncrementOptions) complete() (all CommitIncrementOptions, _ error
 //
 // Nil selects all defaults, and a field's zero value selects its default.
 type CommitAppendOptions struct {
-	// The offset that the record must get, counting the commit's earlier parts. The default is no condition. Nil
-	// selects it.
+	// The offset that the record must get, counting the commit's earlier parts. The default is no condition. A nil
+	// pointer selects the default.
 	ExpectedOffset *uint64
 }
