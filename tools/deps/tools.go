@@ -6,7 +6,7 @@ package deps
 import (
 	_ "github.com/go-task/task/v3/cmd/task"
 	_ "github.com/goreleaser/nfpm/v2/cmd/nfpm"
-	_ "golang.org/x/tools/cmd/stress"
 	_ "golang.org/x/perf/cmd/benchstat"
+	_ "golang.org/x/tools/cmd/stress"
 	_ "honnef.co/go/tools/cmd/staticcheck"
 )
