@@ -99,7 +99,7 @@ func (f *file) subscribe(d *descriptor.Domain) {
 	f.summary("    ", append(doc, s.Refusals())...)
 	f.P("    public virtual Task<NoticeSubscription> %sAsync(", source.Pascal(s.SDKName))
 	f.P("        string %s, SubscribeOptions? options = null, CancellationToken cancellationToken = default) =>", selector)
-	f.P("        NoticeSubscription.OpenAsync(Engine, Wire.Feeds.%s, %s, options, merged: false, cancellationToken);",
+	f.P("        NoticeSubscription.OpenAsync(Engine, Wire.Feeds.%s, %s, options, cancellationToken);",
 		domainMember(d), selector)
 }
 
