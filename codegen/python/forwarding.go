@@ -84,10 +84,16 @@ func (c forwarded) onLoop(bridge, member string) string {
 	return fmt.Sprintf("self._%s(lambda _inner: _inner.%s)", bridge, member)
 }
 
+// aboutTasks matches a docstring that may describe what only the async method does.
+var aboutTasks = regexp.MustCompile(`(?i)cancel|async`)
+
 func (f *file) forwardedDoc(c forwarded, h *header, more ...string) {
 	paragraphs := strings.Split(strings.ReplaceAll(h.doc, "`aclose`", "`close`"), "\n\n")
-	f.docstring("        ", slices.Concat(paragraphs, more,
-		[]string{"It is the blocking form of `fitzwire." + c.class + "." + h.name + "`."})...)
+	origin := "It is the blocking form of `fitzwire." + c.class + "." + h.name + "`."
+	if aboutTasks.MatchString(h.doc) {
+		origin += " Only that can be cancelled as a task, or used with `async`."
+	}
+	f.docstring("        ", slices.Concat(paragraphs, more, []string{origin})...)
 }
 
 func (f *file) forwardClose(c forwarded, h *header) {

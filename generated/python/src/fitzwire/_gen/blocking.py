@@ -47,7 +47,8 @@ class GeneratedDomains:
         index. The commit waits for open transactions on its routes, at most for the request timeout. After an error
         with the outcome `unknown`, or a cancellation, it may have been stored. In a queue handler, use
         `QueueMessage.commit`.
-        It is the blocking form of `fitzwire.Client.commit`.
+        It is the blocking form of `fitzwire.Client.commit`. Only that can be cancelled as a task, or used with
+        `async`.
         """
         return self._connection.run(lambda _client: _client.commit(commit))
 
@@ -58,7 +59,8 @@ class GeneratedDomains:
         (attachment_idle_ms), or the broker removes it.
         The transfer resumes after a lost connection. It raises `attachment.aborted` if the source fails, and
         `attachment.not_found` if the broker restarts.
-        It is the blocking form of `fitzwire.Client.upload`.
+        It is the blocking form of `fitzwire.Client.upload`. Only that can be cancelled as a task, or used with
+        `async`.
         """
         return self._connection.run(lambda _client: _client.upload(route, source))
 
@@ -67,7 +69,8 @@ class GeneratedDomains:
         The transfer starts with the first read, is never far ahead of the reader, and resumes after a lost
         connection. It is cancelled when a read is, or when the generator is closed or dropped. The attachment of a
         call can be read once, and does not resume.
-        It is the blocking form of `fitzwire.Client.download`.
+        It is the blocking form of `fitzwire.Client.download`. Only that can be cancelled as a task, or used with
+        `async`.
         """
         return self._connection.items(lambda _client: _client.download(attachment))
 

@@ -212,7 +212,7 @@ class Outbox(Handle[fitzwire.Outbox]):
     def put(self, body: Data) -> int:
         """Copies a message into the outbox and returns its number, from 1, without waiting for the broker.
         It returns 0 if the message was dropped. A cancelled call may have added its message.
-        It is the blocking form of `fitzwire.Outbox.put`.
+        It is the blocking form of `fitzwire.Outbox.put`. Only that can be cancelled as a task, or used with `async`.
         """
         return self._run(lambda _inner: _inner.put(body))
 
@@ -235,7 +235,8 @@ class Outbox(Handle[fitzwire.Outbox]):
         """Takes no more messages, waits until all have reached the outbox's level, and returns the counts.
         After the timeout it abandons the rest, which are counted as unknown or unsent. Without a timeout it outwaits
         any outage. When it is cancelled, the outbox continues to send.
-        It is the blocking form of `fitzwire.Outbox.drain`.
+        It is the blocking form of `fitzwire.Outbox.drain`. Only that can be cancelled as a task, or used with
+        `async`.
         """
         return self._run(lambda _inner: _inner.drain(timeout))
 
@@ -263,7 +264,8 @@ class QueueConsumer(Handle[fitzwire.QueueConsumer]):
         """Ends the consumer in order: it reserves nothing more, and its handlers finish. It then ends like `wait`.
         Prefetched messages are released. When this is cancelled, the handlers continue until `close`.
         After the timeout it raises TimeoutError, and the work that it waits for continues.
-        It is the blocking form of `fitzwire.QueueConsumer.drain`.
+        It is the blocking form of `fitzwire.QueueConsumer.drain`. Only that can be cancelled as a task, or used with
+        `async`.
         """
         return self._run(lambda _inner: _inner.drain(), timeout)
 
@@ -271,7 +273,8 @@ class QueueConsumer(Handle[fitzwire.QueueConsumer]):
         """Ends the consumer at once: its handlers are cancelled, and their messages are released.
         It uses no attempt, and does not wait for the handlers.
         It does not wait for the handlers, whose threads run until they return.
-        It is the blocking form of `fitzwire.QueueConsumer.aclose`.
+        It is the blocking form of `fitzwire.QueueConsumer.aclose`. Only that can be cancelled as a task, or used
+        with `async`.
         """
         self._loop.end(self._inner.aclose)
 
@@ -312,7 +315,8 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         A result above 16 KiB (queue_result_bytes_max) is uploaded before the completion. If storage has no room for
         it, a handler repeats the upload until it is cancelled. After `receive`, `complete` and `commit` fail with
         `attachment.busy`, and can be called again.
-        It is the blocking form of `fitzwire.QueueMessage.set_result`.
+        It is the blocking form of `fitzwire.QueueMessage.set_result`. Only that can be cancelled as a task, or used
+        with `async`.
         """
         return self._get(lambda _inner: _inner.set_result(body))
 
@@ -323,7 +327,8 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         `queue.inflight_expired` if the reservation has ended, and with `queue.message_not_found` if the job was
         cancelled. In a handler, a lost connection or a transient error is only reported, as
         `fitz.queue.request_failed`.
-        It is the blocking form of `fitzwire.QueueMessage.progress`.
+        It is the blocking form of `fitzwire.QueueMessage.progress`. Only that can be cancelled as a task, or used
+        with `async`.
         """
         return self._run(lambda _inner: _inner.progress(text))
 
@@ -331,7 +336,8 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         """Removes the message for good.
         A handler calls it to confirm that its work is done although it was cancelled. For a message from `receive`,
         it fails with `handle.stale` in a later session.
-        It is the blocking form of `fitzwire.QueueMessage.complete`.
+        It is the blocking form of `fitzwire.QueueMessage.complete`. Only that can be cancelled as a task, or used
+        with `async`.
         """
         return self._run(lambda _inner: _inner.complete())
 
@@ -400,7 +406,8 @@ class RpcRequest(Handle[fitzwire.RpcRequest]):
         It waits while the broker has a large backlog, but never for the caller. The body is copied, a string as
         UTF-8. A frame that still waits when its handler ends is not sent. Once that is cancelled, it raises
         CancelledError. A body above 64 KiB does wait until the caller has read it.
-        It is the blocking form of `fitzwire.RpcRequest.send`.
+        It is the blocking form of `fitzwire.RpcRequest.send`. Only that can be cancelled as a task, or used with
+        `async`.
         """
         return self._run(lambda _inner: _inner.send(body))
 
@@ -420,7 +427,8 @@ class RpcWorker(Handle[fitzwire.RpcWorker]):
         When this is cancelled, the handlers continue until `close`. It raises `auth.rejected` if an expired JWT has
         closed the client.
         After the timeout it raises TimeoutError, and the work that it waits for continues.
-        It is the blocking form of `fitzwire.RpcWorker.drain`.
+        It is the blocking form of `fitzwire.RpcWorker.drain`. Only that can be cancelled as a task, or used with
+        `async`.
         """
         return self._run(lambda _inner: _inner.drain(), timeout)
 
@@ -428,7 +436,8 @@ class RpcWorker(Handle[fitzwire.RpcWorker]):
         """Ends the worker at once: its handlers are cancelled, and their calls fail with `rpc.worker_not_found`.
         It does not wait for the handlers.
         It does not wait for the handlers, whose threads run until they return.
-        It is the blocking form of `fitzwire.RpcWorker.aclose`.
+        It is the blocking form of `fitzwire.RpcWorker.aclose`. Only that can be cancelled as a task, or used with
+        `async`.
         """
         self._loop.end(self._inner.aclose)
 

@@ -99,7 +99,8 @@ class BlockingKvMethods(Domain):
         """Yields pairs like `KvTransaction.scan`, in a view of its own that does not see later writes.
         The view lasts until a read is cancelled or the generator is exhausted, closed or dropped, at most for
         kv_tx_age_ms.
-        It is the blocking form of `fitzwire.KvClient.scan`.
+        It is the blocking form of `fitzwire.KvClient.scan`. Only that can be cancelled as a task, or used with
+        `async`.
         """
         return self._connection.items(lambda _client: _client.kv.scan(route, prefix=prefix, start=start, end=end, reverse=reverse, page_size=page_size))
 
@@ -116,6 +117,7 @@ class BlockingKvMethods(Domain):
         reconnects and restarts, until an error, a cancelled read, or until the generator is closed or dropped.
         It keeps the prefix in memory, at most obs_view_items_max keys, and receives only what has changed. It
         rereads the whole prefix after a broker restart or a deleted range.
-        It is the blocking form of `fitzwire.KvClient.watch_prefix`.
+        It is the blocking form of `fitzwire.KvClient.watch_prefix`. Only that can be cancelled as a task, or used
+        with `async`.
         """
         return self._connection.items(lambda _client: _client.kv.watch_prefix(route, prefix))

@@ -20,7 +20,8 @@ class BlockingNoticeMethods(Domain):
         of a cancelled call may have been sent before, and is never sent later.
         A rejected notice is logged. If the permission was missing, the next publish to that route raises
         Unauthorized and sends nothing, unless `flush` has returned the rejection.
-        It is the blocking form of `fitzwire.NoticeClient.publish`.
+        It is the blocking form of `fitzwire.NoticeClient.publish`. Only that can be cancelled as a task, or used
+        with `async`.
         """
         return self._connection.run(lambda _client: _client.notice.publish(route, body))
 

@@ -32,7 +32,8 @@ class BlockingRpcMethods(Domain):
         async, that receives what the handler passes to its request's `upload`. It is flushed and not closed, and
         after an error it may hold only a part.
         With upload or download there is no default timeout: the call lasts while frames or blocks keep coming.
-        It is the blocking form of `fitzwire.RpcClient.call`.
+        It is the blocking form of `fitzwire.RpcClient.call`. Only that can be cancelled as a task, or used with
+        `async`.
         """
         return self._connection.run(lambda _client: _client.rpc.call(route, body, timeout=timeout, upload=upload, download=download, headers=headers))
 
@@ -42,7 +43,8 @@ class BlockingRpcMethods(Domain):
         dropped, as by leaving `async for frame in client.rpc.stream(...)`.
         Nothing slows the worker down. A loop that is far too slow fails with `request.overload`, and the broker
         fails a call whose connection is too slow for the frames.
-        It is the blocking form of `fitzwire.RpcClient.stream`.
+        It is the blocking form of `fitzwire.RpcClient.stream`. Only that can be cancelled as a task, or used with
+        `async`.
         """
         return self._connection.items(lambda _client: _client.rpc.stream(route, body, timeout=timeout, upload=upload, download=download, headers=headers))
 

@@ -184,7 +184,8 @@ class BlockingStreamMethods(Domain):
         outcome `unknown`, and after a cancellation, the records may have been stored. After any other error they
         were not. buffered is that of `KvClient.update`.
         attachment: A payload from `Client.upload` that is stored with the record. It needs exactly one entry.
-        It is the blocking form of `fitzwire.StreamClient.append`.
+        It is the blocking form of `fitzwire.StreamClient.append`. Only that can be cancelled as a task, or used with
+        `async`.
         """
         return self._connection.run(lambda _client: _client.stream.append(route, *entries, buffered=buffered, attachment=attachment))
 
