@@ -2,6 +2,7 @@ package rust
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -12,6 +13,7 @@ import (
 func (f *file) driverOptions() error {
 	f.use("call", "Call")
 	f.use("failure", "Failure")
+	var names []string
 	for _, t := range f.Options {
 		if t.Command == "" {
 			continue
@@ -26,6 +28,7 @@ func (f *file) driverOptions() error {
 			if err != nil {
 				return err
 			}
+			names = append(names, quoted(o.DriverName()))
 			f.P("    if let Some(value) = %s {", argument)
 			f.P("        options = options.%s(value);", o.setter())
 			f.P("    }")
@@ -33,6 +36,10 @@ func (f *file) driverOptions() error {
 		f.P("    Ok(options)")
 		f.P("}")
 	}
+	slices.Sort(names)
+	f.P("")
+	f.P("/// The arguments that these functions decode.")
+	f.P("pub const ARGUMENTS: &[&str] = &[%s];", strings.Join(slices.Compact(names), ", "))
 	return nil
 }
 

@@ -225,3 +225,6 @@ pub fn observe_options(call: &Call) -> Result<fitzwire::ObserveOptions, Failure>
     }
     Ok(options)
 }
+
+/// The arguments that these functions decode.
+pub const ARGUMENTS: &[&str] = &["attachments", "buffer", "change_buffer", "concurrency", "count", "cursor", "data_id", "delay_ms", "except_types", "expected_ttl_ms", "fail_on_removed", "from", "from_end", "full", "in_doubt", "include_renewals", "level", "max_bytes", "max_items", "max_messages", "no_echo", "order", "page_size", "prefetch", "reconcile_jitter", "reconcile_max_ms", "reconcile_min_ms", "reservation_ms", "since_ms", "skip_removed", "start", "stop_when_stuck", "timeout_ms", "traces", "type_prefix", "types", "undecodable", "wait_ms", "whole_queue", "window"];

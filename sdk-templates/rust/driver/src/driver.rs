@@ -69,19 +69,14 @@ pub struct Driver {
     pub positions: Mutex<HashMap<String, Value>>,
 }
 
-/// The arguments of all commands.
+/// The arguments of all commands, apart from the options that the specification declares.
 const KNOWN: &str = " url mode route selector cursor_of dir bytes fail token_file ca_file server_name client_cert \
-    client_key owner_id token tokens seed wait_for_broker manual_renew heed paused include_renewals id n in_flight \
-    queue status_events page_size buffer change_buffer max_items queue_bytes max_frame reconcile_jitter \
-    connect_timeout_ms request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms \
-    reconcile_max_ms wall_shift_ms to_ms method values timeout_ms concurrency request crash key prefix start end \
-    reverse buffered read_only message delay_ms count reservation_ms stuck entries offset follow from types \
-    no_echo \
-    except_types type_prefix cron single prefetch reason if_version version from_end since_ms data_id fail_on_removed \
-    cursor skip_removed \
-    parts lease fence body_max transfers attachment attachments source hold zeros download discard level full \
-    max_messages max_bytes number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events \
-    options text keys order window opentelemetry undecodable whole_queue name allow_failure ";
+    client_key owner_id token tokens seed wait_for_broker manual_renew heed paused id n in_flight queue \
+    status_events queue_bytes max_frame connect_timeout_ms request_timeout_ms close_timeout_ms ttl_ms wall_shift_ms \
+    to_ms method values request crash key prefix end reverse buffered read_only message stuck entries offset follow \
+    cron single reason if_version version parts lease fence body_max transfers attachment source hold zeros download \
+    discard number complete_on_return naive jump service_name headers events options text keys opentelemetry name \
+    allow_failure ";
 
 impl Driver {
     pub fn new() -> Arc<Self> {
@@ -205,7 +200,8 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 async fn run(command: &str, call: Call) -> Outcome {
-    if let Some(unknown) = call.args.keys().find(|name| !KNOWN.contains(&format!(" {name} "))) {
+    let is_known = |name: &str| KNOWN.contains(&format!(" {name} ")) || crate::options::ARGUMENTS.contains(&name);
+    if let Some(unknown) = call.args.keys().find(|name| !is_known(name)) {
         return Err(Failure::Mistake(format!("no command has the argument {unknown}")));
     }
     commands::run(command, &call).await
