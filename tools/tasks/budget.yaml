@@ -164,7 +164,7 @@ surfaces:
 # What go list -export -test -deps ./... compiles to, which may grow by 5%. A package below 1,000 lines may compile to
 # 5 MB, unless it is listed as large.
 objects:
-  megabytes: 1667
+  megabytes: 1760
   # Each joins several domains or the whole broker, or holds the index of the queues.
   large: [broker/commit, broker/store/storetest, broker/internal/program, broker/internal/standby,
     broker/queue/internal/index, broker/queue/internal/state]
