@@ -132,5 +132,6 @@ else
 fi
 grep -qF tally.replay run.json || fail "the suite has not called the methods of toolkit.patch"
 
-changed=$(git ls-files --modified --others --exclude-standard sdk-templates)
+# Some generated files of the Go SDK are kept beside its source.
+changed=$(git ls-files --modified --others --exclude-standard -- sdk-templates ':(exclude,attr:linguist-generated=true)')
 [ -z "$changed" ] || fail "hand-written files of an SDK have changed: $changed"
