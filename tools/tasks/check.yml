@@ -35,7 +35,7 @@ tasks:
     env: {GOGC: 400}
     cmds:
       - task: build:staticcheck
-      - cd internal/dev/peers && go vet ./... && ../../.task/bin/staticcheck ./...
+      - cd internal/dev/peers && go vet ./... && ../../../.task/bin/staticcheck ./...
 
   check:adapters:
     desc: Run go vet and staticcheck on the Go adapters for Watermill and OpenTelemetry
