@@ -38,12 +38,19 @@ public sealed class MemoryTests
     private static async Task KeepsItsSizeAsync(ManualTime time, int times, Func<Task> use)
     {
         for (int i = 0; i < Math.Min(500, times / 4); i++) await use();
-        (long bytes, int timers) = await SizeAsync();
-        for (int i = 0; i < times; i++) await use();
-        (long bytesAfter, int timersAfter) = await SizeAsync();
-        Assert.Equal(timers, timersAfter);
         // The smallest object has 24 bytes. The rest is what the platform itself keeps.
-        Assert.True(bytesAfter - bytes < (16 * times) + 50_000, $"{bytesAfter - bytes} bytes for {times} times");
+        long limit = (16 * times) + 50_000;
+        long grown = long.MaxValue;
+        // The heap is the whole process's, so a pool can grow in one round. A leak grows in every round.
+        for (int round = 0; round < 3 && grown >= limit; round++)
+        {
+            (long bytes, int timers) = await SizeAsync();
+            for (int i = 0; i < times; i++) await use();
+            (long bytesAfter, int timersAfter) = await SizeAsync();
+            Assert.Equal(timers, timersAfter);
+            grown = bytesAfter - bytes;
+        }
+        Assert.True(grown < limit, $"{grown} bytes for {times} times");
 
         async Task<(long Bytes, int Timers)> SizeAsync()
         {
