@@ -1031,6 +1031,18 @@ bounds:
     {default: 1024, unit: "steps", scope: "job", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
      beyond: "4006",
      because: "A job's steps are in memory until it ends, and its handler reads them again after each suspension."}
+  queue_flow_wait_ms_max:
+    {default: 3155760000000, unit: "ms", scope: "a flow's wait", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
+     beyond: "4006",
+     because: "It is a hundred years, which a timer can still count."}
+  queue_stay_ms:
+    {default: 1000, unit: "ms", scope: "a flow's wait", chosen_by: local, operator_may_change: true, reaction: none,
+     beyond: "the run leaves its worker, and a later one replays its steps (Q-251)",
+     because: "A replay matters only if the wait is short."}
+  queue_stay_steps_min:
+    {default: 16, unit: "steps", scope: "job", chosen_by: local, operator_may_change: true, reaction: none,
+     beyond: "a run that has replayed this many steps may stay in its worker through short waits (Q-251)",
+     because: "A shorter replay is cheap, and shows early whether a handler can be replayed."}
   queue_step_name_bytes_max:
     {default: 128, unit: "bytes", scope: "name of a step", chosen_by: peer, reaction: refuse,
      beyond: "the request's error for a bad value",

@@ -241,6 +241,27 @@ clauses:
   E-10: {proof: [{test: broker/lease TestCommandDeadline}, {test: broker/lease TestPausedFamily}]}
   E-11: {proof: [{test: broker/stream TestDeadlinesOnAStalledDisk}, {test: broker/kv TestDeadline}, {test: broker/cmd/fitzd TestSlowFlush}]}
   E-12: {proof: [{test: broker/lease TestStop}, {test: broker/lease TestStopBesideAPage}]}
+  # flow-lives.md
+  Q-241: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-242: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-243: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-244: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-245: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-246: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-247: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-248: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-249: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-250: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-251: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-252: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-253: {proof: [{test: conformance/flows TestGracefulCancel}, {test: conformance/flows TestCleanUpSurvivesKills}]}
+  Q-254: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-255: {proof: [{test: conformance/flows TestRestart}]}
+  Q-256: {proof: [{test: conformance/flows TestClock}]}
+  Q-257: {proof: [{test: conformance/flows TestWorkerHandsOverAtSIGTERM}]}
+  Q-258: {proof: [{test: conformance/flows TestLongLoopStaysInItsWorker}]}
+  Q-259: {proof: [{test: conformance/flows TestReplayReadsResultsTogether}, {test: conformance/flows TestConcurrentStepsShareFsyncs}]}
+  Q-260: {proof: [{test: sdk-templates/go/package/tests TestProcessHookSurroundsHandlers}]}
   # flow-scope.md
   Q-170: {proof: [{test: conformance/flows TestScope}]}
   Q-177: {proof: [{test: conformance/flows TestScope}]}

@@ -73,6 +73,8 @@ errors:
   QUEUE_NO_HISTORY: {code: 4016, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the job has finished, and its record has no history"}
   QUEUE_MESSAGE_NOT_FINISHED: {code: 4017, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the job is neither completed nor cancelled"}
   QUEUE_RESULT_DROPPED: {code: 4018, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 410, doc: "the job has finished, and its result is not kept"}
+  QUEUE_WAIT_ENDED: {code: 4019, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the wait that a signal names has timed out, was cancelled or has another signal"}
+  QUEUE_JOB_CANCELLED: {code: 4020, domain: queue, retry: never, outcome: rejected, class: QueueError, http_status: 409, doc: "the job has a graceful cancel, which ends this step or wait; clean up, and then complete the job"}
   LEASE_HELD: {code: 5001, domain: lease, retry: backoff, outcome: rejected, class: LeaseHeld, http_status: 409, doc: "another owner holds the lease, and no wait was requested"}
   LEASE_INVALID_FENCE: {code: 5002, domain: lease, retry: never, outcome: rejected, class: LeaseFenced, doc: "right owner, wrong fencing token"}
   LEASE_EXPIRED: {code: 5003, domain: lease, retry: never, outcome: rejected, class: LeaseExpired, doc: "RENEW after expiry"}

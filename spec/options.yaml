@@ -144,6 +144,11 @@ types:
           Says that a deploy has added this step for all jobs, including those that have already passed this point.
           Otherwise such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
           ask the flow whether it is patched instead.
+      shield:
+        type: bool
+        doc: >-
+          Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call. Give it
+          to every step of a clean-up or an undo.
 
   receive_options:
     doc: The options of receiving jobs without a consumer.

@@ -111,6 +111,7 @@ messages:                           # what a flow's errors say after `step "NAME
   flow_stored_failure: "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace"
   flow_failure_held: "still runs, and the failure of another step waits for it. Give it a timeout"
   flow_still_running: "Its function did not return when it was cancelled, so its effect may yet happen"
+  flow_cancelled: "was cancelled, because its job has a graceful cancel"
 
 states:
   connection: [connecting, ready, reconnecting, draining, closed]
@@ -156,6 +157,7 @@ telemetry:                          # what traces, metrics and events are called
     kv_subscribe: {name: kv.subscribe, doc: Subscribe to commit notifications.}
     queue_receive: {name: queue.receive, doc: Reserve messages.}
     queue_process: {name: queue.process, doc: Run the handler of one job.}
+    queue_step: {name: step, doc: Run one try of the function of a flow's step.}
     queue_extend: {name: queue.extend, doc: Replace the expiry of a reservation.}
     queue_complete: {name: queue.complete, doc: Remove a reserved message.}
     queue_keep: {name: queue.keep, doc: Store or renew the reservation of a running handler.}
@@ -190,6 +192,8 @@ telemetry:                          # what traces, metrics and events are called
     destination: {name: messaging.destination.name, doc: "The route or selector. Metrics have it if the span's name does, and have _OTHER beyond sdk_metric_routes_max routes."}
     message_id: {name: messaging.message.id, doc: "The id of the job that a handler has, in spans only."}
     attempt: {name: messaging.fitz.message.attempt, doc: "The job's attempt, from 1, in spans only."}
+    step_name: {name: messaging.fitz.step.name, doc: "The name of a flow's step, in spans only."}
+    step_try: {name: messaging.fitz.step.try, doc: "The try of the step's function in this run, from 1, in spans only."}
     batch_count: {name: messaging.batch.message_count, doc: "How many messages a batch operation sent or received, in spans only."}
     server_address: {name: server.address, doc: Host of the broker.}
     server_port: {name: server.port, doc: Port of the broker.}

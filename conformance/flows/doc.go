@@ -6,7 +6,7 @@
 //
 // It is the SDK's driver with the arguments "flows URL ADDRESS", or for Go the program in goworker. Python's driver also
 // takes "blocking-flows". The worker consumes queue://flows/test/* with a concurrency of 32 and a reservation of 5 s,
-// prints "ready", and exits when its standard input ends.
+// prints "ready", and exits when its standard input ends. At SIGTERM it stops as run_until_signal does.
 //
 // To ask a question, it opens a TCP connection to ADDRESS, writes one line of JSON and reads one. Its handler first
 // asks {"flow": BODY}, with the job's body as text, and runs the "ops" of the answer one after another.
@@ -26,10 +26,14 @@
 //	         "value", or fails with the message "error", which is final if "final" is set. When it is cancelled it closes
 //	         the connection and fails, unless "stubborn" is set. "attempts" and "timeout_ms" are the options. It appends
 //	         "NAME=VALUE". With "cancel_after_ms" the language's own timeout cancels the call, and it then appends
-//	         "NAME=cancelled", runs "catch" and continues. "added" is the option.
+//	         "NAME=cancelled", runs "catch" and continues. "added" and "shield" are options.
 //	try      Runs "body". After any error that the language's usual catch-all sees, it appends "caught " and what
 //	         StepFailed says: "STEP: still running", "STEP: timed out" or "STEP: REASON". For another error it appends
 //	         "caught other". It then runs "catch", and with "rethrow" fails with the error.
+//	guard    Runs "body". After FlowCancelled, also among the errors of several branches, it appends "cancelled", runs
+//	         "catch", and with "rethrow" fails with that error.
+//	restart  Restarts the flow with the string "name" as its body.
+//	now      Appends "now=" and that time in Unix milliseconds.
 //	all      Runs "branches" concurrently, started in order, and appends their own entries in order. With "limit",
 //	         a semaphore lets only that many run at once.
 //	race     Likewise, but returns when the first has, and appends "won N" and its own entries. The others are cancelled
@@ -38,7 +42,7 @@
 //	         so an event loop. It appends nothing.
 //	patched  Appends "NAME patched" and runs "body" if the answer is true, and otherwise appends "NAME unpatched".
 //	removed  Makes that call, and appends nothing.
-//	sleep    Sleeps for "timeout_ms".
+//	sleep    Sleeps for "timeout_ms", or until the Unix time "until_ms" if that is set, as wait and first do too.
 //	wait     Waits, for "timeout_ms" if that is set. It appends "NAME=VALUE", or "NAME timed out". Children, and a signal
 //	         without a value, have the empty value.
 //	first    Likewise for "names". After the timeout it appends "first timed out".

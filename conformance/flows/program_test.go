@@ -14,6 +14,8 @@ type Op struct {
 	Limit         int      `json:"limit,omitempty"`
 	Block         bool     `json:"block,omitempty"`
 	Added         bool     `json:"added,omitempty"`
+	Shield        bool     `json:"shield,omitempty"`
+	UntilMs       int64    `json:"until_ms,omitempty"`
 	Children      []string `json:"children,omitempty"`
 	Attempts      int      `json:"attempts,omitempty"`
 	TimeoutMs     int64    `json:"timeout_ms,omitempty"`
@@ -91,6 +93,19 @@ func (o Op) cancelAfter(limit time.Duration) Op {
 
 func (o Op) added() Op {
 	o.Added = true
+	return o
+}
+
+func guard(body ...Op) Op    { return Op{Op: "guard", Body: body} }
+func restart(body string) Op { return Op{Op: "restart", Name: body} }
+
+func (o Op) shielded() Op {
+	o.Shield = true
+	return o
+}
+
+func (o Op) until(t time.Time) Op {
+	o.UntilMs = t.UnixMilli()
 	return o
 }
 

@@ -102,7 +102,8 @@ type site struct {
 	sdk    sdk
 	broker *brokerproc.Broker
 	queue  *fitz.QueueClient
-	log    *workerLog // of the worker that was started last
+	log    *workerLog  // of the worker that was started last
+	worker *os.Process // likewise
 }
 
 func startSite(t *testing.T, s sdk, brokerArgs ...string) *site {
@@ -141,6 +142,7 @@ func (x *site) startWorkerAt(t *testing.T, url string) (kill func()) {
 	out, err := cmd.StdoutPipe()
 	check(t, err)
 	check(t, cmd.Start())
+	x.worker = cmd.Process
 	kill = func() {
 		_ = cmd.Process.Kill() // it may have ended
 		_ = cmd.Wait()

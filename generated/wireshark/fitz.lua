@@ -74,6 +74,8 @@ names.error_code = {
   [4016] = "queue.no_history",
   [4017] = "queue.message_not_finished",
   [4018] = "queue.result_dropped",
+  [4019] = "queue.wait_ended",
+  [4020] = "queue.job_cancelled",
   [5001] = "lease.held",
   [5002] = "lease.invalid_fence",
   [5003] = "lease.expired",
@@ -1265,6 +1267,10 @@ layouts["queue.job_record"] = {
     doc = "Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body."},
   {name = "result_file", kind = "struct", of = "queue.value_file", presence = "tail_flag",
     doc = "A result above queue_result_bytes_max, in place of result."},
+  {name = "cancel_requested", kind = "bool", presence = "tail_flag",
+    doc = "Whether it is unfinished or a dead letter, and a graceful cancel was requested."},
+  {name = "restarts", kind = "number", size = 8, presence = "tail_flag",
+    doc = "How often the flow of an unfinished job or a dead letter has restarted."},
 }
 layouts["queue.job_wait"] = {
   {name = "cause", kind = "string",
@@ -1389,6 +1395,12 @@ layouts["queue.step_job"] = {
     doc = "The result that it was completed with, or empty."},
   {name = "last_error", kind = "string",
     doc = "Why its last attempt failed, or why it is a dead letter. It may be empty."},
+}
+layouts["queue.step_size"] = {
+  {name = "name", kind = "string",
+    doc = "Its name."},
+  {name = "jobs", kind = "number", size = 4,
+    doc = "How many jobs it has."},
 }
 layouts["queue.entry_job_control"] = {
   {name = "index", kind = "number", size = 4,
@@ -1523,6 +1535,8 @@ layouts["queue.step_flow_journal"] = {
     doc = "The journal's entry for the call of step or send that has begun it. It is listed only with scope_token."},
   {name = "wait_call", kind = "struct", of = "queue.step_call", presence = "flag",
     doc = "The journal's entry for the call that has waited for it. It is listed only with scope_token."},
+  {name = "cancelled", kind = "bool", presence = "flag",
+    doc = "Whether a graceful cancel has ended it."},
 }
 layouts["queue.step_job_job_history"] = {
   {name = "index", kind = "number", size = 4,
@@ -1777,6 +1791,8 @@ layouts["queue.remove.request"] = {
     doc = "Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the job's record says so."},
   {name = "free_slot", kind = "bool", presence = "tail_flag",
     doc = "Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also applies to a job that is already cancelled, and without force to one whose worker's session has ended."},
+  {name = "graceful", kind = "bool", presence = "tail_flag",
+    doc = "Let the job's flow clean up, children first, and return once that request is durable. It applies to a job in any state, and excludes the other options. A second request changes nothing."},
 }
 layouts["queue.remove.reply"] = {
 }
@@ -2027,6 +2043,8 @@ layouts["queue.reschedule.request"] = {
     doc = "If the job is suspended, end its sleep or let its wait time out, now. It excludes delay and run_at."},
   {name = "forget_journal", kind = "bool", presence = "tail_flag",
     doc = "Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect. A suspended job or a dead letter stays as it is otherwise."},
+  {name = "advance_clock", kind = "bool", presence = "tail_flag",
+    doc = "For tests. Move the job's clock forward by the time that is skipped."},
 }
 layouts["queue.reschedule.reply"] = {
 }
@@ -2107,6 +2125,8 @@ layouts["queue.set_step.request"] = {
     doc = "A value above queue_result_bytes_max, in place of value."},
   {name = "call", kind = "struct", of = "queue.step_call", presence = "tail_flag",
     doc = "For the scope flow. The call's entry in the journal, in case a failover has lost it."},
+  {name = "generation", kind = "number", size = 8, presence = "tail_flag",
+    doc = "For the scope flow. The generation that its listing has shown, so that a value from before a restart is rejected."},
 }
 layouts["queue.set_step.reply"] = {
   {name = "value", kind = "bytes",
@@ -2135,6 +2155,10 @@ layouts["queue.await_step.request"] = {
     doc = "If the job is suspended, it gets back its used attempts, and its backoff starts again."},
   {name = "call", kind = "struct", of = "queue.step_call", presence = "tail_flag",
     doc = "For the scope flow. The wait's entry in the journal."},
+  {name = "until", kind = "number", size = 8, presence = "tail_flag",
+    doc = "When the step times out, on the job's clock, instead of a timeout. A time in the past means now."},
+  {name = "stay", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
+    doc = "For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait."},
 }
 layouts["queue.await_step.reply"] = {
   {name = "state", kind = "number", size = 1, names = "queue.await_state", closed = true,
@@ -2143,6 +2167,8 @@ layouts["queue.await_step.reply"] = {
     doc = "The step's value, or empty."},
   {name = "value_file", kind = "struct", of = "queue.value_file", presence = "tail_flag",
     doc = "A value above queue_result_bytes_max, in place of value."},
+  {name = "stayed", kind = "bool", presence = "tail_flag",
+    doc = "Whether the run has stayed through a suspension, so that this reply is a new delivery with the same token."},
 }
 layouts["queue.steps.request"] = {
   {name = "route", kind = "route",
@@ -2161,6 +2187,10 @@ layouts["queue.steps.request"] = {
     doc = "The reservation token of a handler that opens the scope flow. Only such handlers then get the steps that it stores."},
   {name = "call", kind = "struct", of = "queue.step_call", presence = "tail_flag",
     doc = "For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin."},
+  {name = "shield", kind = "bool", presence = "tail_flag",
+    doc = "With name and scope_token. The step's function begins even if a graceful cancel was requested."},
+  {name = "stopping", kind = "bool", presence = "tail_flag",
+    doc = "For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over."},
 }
 layouts["queue.steps.reply"] = {
   {name = "next", kind = "string", presence = "flag",
@@ -2173,6 +2203,12 @@ layouts["queue.steps.reply"] = {
     doc = "The later fields of steps, for each item that has any, by rising index."},
   {name = "extra_patience", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
     doc = "With scope_token. How much longer than usual this run waits for the calls in the journal."},
+  {name = "generation", kind = "number", size = 8, presence = "tail_flag",
+    doc = "With scope_token. One more than the number of the flow's restarts."},
+  {name = "clock", kind = "number", size = 8, presence = "tail_flag",
+    doc = "With name and scope_token. The time on the job's clock."},
+  {name = "hand_over", kind = "bool", presence = "tail_flag",
+    doc = "With stopping. The function must not begin, and the worker releases the job."},
   {name = "steps_flow_journal", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step_flow_journal"}, presence = "tail_flag",
     doc = "The later fields of steps, for each item that has any, by rising index."},
 }
@@ -2219,6 +2255,8 @@ layouts["queue.fail_step.request"] = {
     doc = "The stack trace. It is stored among the job's failures."},
   {name = "call", kind = "struct", of = "queue.step_call", presence = "tail_flag",
     doc = "For the scope flow. The call's entry in the journal, in case a failover has lost it."},
+  {name = "cancelled", kind = "bool", presence = "tail_flag",
+    doc = "The failure is the job's graceful cancel. The steps that begin afterwards are its clean-up."},
 }
 layouts["queue.fail_step.reply"] = {
   {name = "stored", kind = "bool",
@@ -2237,6 +2275,8 @@ layouts["queue.signal.request"] = {
     doc = "An idempotency key. If the job has a signal with this name and key, nothing is stored."},
   {name = "value_file", kind = "struct", of = "queue.value_file", presence = "tail_flag",
     doc = "A value above queue_result_bytes_max, in place of value."},
+  {name = "exact", kind = "bool", presence = "tail_flag",
+    doc = "The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with queue.wait_ended if that wait has timed out, was cancelled or has another signal."},
 }
 layouts["queue.signal.reply"] = {
   {name = "step", kind = "string",
@@ -2296,6 +2336,36 @@ layouts["queue.rerun.reply"] = {
   {name = "duplicate", kind = "bool",
     doc = "Whether nothing was stored, because the key was already used or an unfinished job has the unique key."},
 }
+layouts["queue.restart.request"] = {
+  {name = "route", kind = "route",
+    doc = "The job's queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The ID of the job."},
+  {name = "token", kind = "number", size = 8,
+    doc = "The reservation."},
+  {name = "body", kind = "bytes",
+    doc = "The job's new body."},
+  {name = "generation", kind = "number", size = 8, presence = "flag",
+    doc = "The generation that a listing of the steps has shown. With it, the request is safe to resend."},
+}
+layouts["queue.restart.reply"] = {
+}
+layouts["queue.step_results.request"] = {
+  {name = "route", kind = "route",
+    doc = "The job's queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The ID of the job."},
+  {name = "name", kind = "string",
+    doc = "The name of the first step. It is not empty."},
+}
+layouts["queue.step_results.reply"] = {
+  {name = "steps", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step_size"},
+    doc = "The steps whose jobs all fit the reply. The named one may be missing."},
+  {name = "jobs", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step_job"},
+    doc = "Their jobs, one step after another."},
+  {name = "jobs_job_history", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.step_job_job_history"}, presence = "tail_flag",
+    doc = "The later fields of jobs, for each item that has any, by rising index."},
+}
 layouts["queue.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
     doc = "The registration that matched."},
@@ -2313,6 +2383,8 @@ layouts["queue.recall"] = {
     doc = "Their IDs."},
   {name = "paused", kind = "bool", presence = "tail_flag",
     doc = "They are only paused: release those that have not started, and let the others run."},
+  {name = "graceful", kind = "bool", presence = "tail_flag",
+    doc = "They have a graceful cancel: release those that have not started, and cancel the running steps of the others."},
 }
 layouts["stream.entry"] = {
   {name = "resource_offset", kind = "number", size = 8,
@@ -3588,6 +3660,10 @@ messages.to_broker[265] = {name = "queue.failures", form = "request", layouts = 
 messages.to_client[265] = {name = "queue.failures", form = "reply", status = true, layouts = {"queue.failures.reply"}}
 messages.to_broker[266] = {name = "queue.rerun", form = "request", layouts = {"queue.rerun.request"}}
 messages.to_client[266] = {name = "queue.rerun", form = "reply", status = true, layouts = {"queue.rerun.reply"}}
+messages.to_broker[267] = {name = "queue.restart", form = "request", layouts = {"queue.restart.request"}}
+messages.to_client[267] = {name = "queue.restart", form = "reply", status = true, layouts = {"queue.restart.reply"}}
+messages.to_broker[268] = {name = "queue.step_results", form = "request", layouts = {"queue.step_results.request"}}
+messages.to_client[268] = {name = "queue.step_results", form = "reply", status = true, layouts = {"queue.step_results.reply"}}
 messages.to_client[209] = {name = "queue.notify", form = "push", layouts = {"queue.notify"}}
 messages.to_client[224] = {name = "queue.recall", form = "push", layouts = {"queue.recall"}}
 messages.to_broker[600] = {name = "stream.begin", form = "request", layouts = {"stream.begin.request"}}

@@ -478,8 +478,12 @@ var refusals = /* @__PURE__ */ numbered({
     // 4016
     /* @__PURE__ */ meaning("queue.message_not_finished", QueueError),
     // 4017
-    /* @__PURE__ */ meaning("queue.result_dropped", QueueError)
+    /* @__PURE__ */ meaning("queue.result_dropped", QueueError),
     // 4018
+    /* @__PURE__ */ meaning("queue.wait_ended", QueueError),
+    // 4019
+    /* @__PURE__ */ meaning("queue.job_cancelled", QueueError)
+    // 4020
   ],
   5001: [
     /* @__PURE__ */ meaning("lease.held", LeaseHeldError, "backoff"),
@@ -1124,7 +1128,10 @@ var Capability = {
    * running one again, and large values of steps, signals and results.
    */
   jobHistory: 4398046511104n,
-  /** The journal of a flow's calls, and jobs that are delayed because a run has diverged from it. */
+  /**
+   * The journal of a flow's calls, jobs that are delayed because a run has diverged from it, graceful cancels,
+   * restarts, and runs that stay in their worker.
+   */
   flowJournal: 8796093022208n
 };
 var requiredCapabilities = 0x7ffffff0001n;
@@ -1611,7 +1618,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0x5f13a388fdb3e355n;
+var specFingerprint = 0x92cbc7582a39a5b6n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -2124,6 +2131,8 @@ classify("request", [
   264,
   265,
   266,
+  267,
+  268,
   300,
   301,
   400,

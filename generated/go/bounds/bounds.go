@@ -638,6 +638,14 @@ const (
 	QueueWorkerPauseMsMax = 86400000
 	// QueueStepsMax: steps, per job. An operator may change it. Beyond it: 4006.
 	QueueStepsMax = 1024
+	// QueueFlowWaitMsMax: ms, per a flow's wait. Beyond it: 4006.
+	QueueFlowWaitMsMax = 3155760000000
+	// QueueStayMs: ms, per a flow's wait. An operator may change it. Beyond it: the run leaves its worker, and a later one
+	// replays its steps.
+	QueueStayMs = 1000
+	// QueueStayStepsMin: steps, per job. An operator may change it. Beyond it: a run that has replayed this many steps may
+	// stay in its worker through short waits.
+	QueueStayStepsMin = 16
 	// QueueStepNameBytesMax: bytes, per name of a step. Beyond it: the request's error for a bad value.
 	QueueStepNameBytesMax = 128
 	// QueueAnyStepsMax: names, per wait for one of several steps. Beyond it: the request's error for a bad value.
@@ -1388,6 +1396,9 @@ var All = []Bound{
 	{Name: "queue_pause_ms_max", Default: QueuePauseMsMax, Unit: "ms", Scope: "232", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_worker_pause_ms_max", Default: QueueWorkerPauseMsMax, Unit: "ms", Scope: "pause that a handler asks for", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "A handler can wait for a daily quota, but only an operator can stop a queue for longer."},
 	{Name: "queue_steps_max", Default: QueueStepsMax, Least: 1, Unit: "steps", Scope: "job", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006", Because: "A job's steps are in memory until it ends, and its handler reads them again after each suspension."},
+	{Name: "queue_flow_wait_ms_max", Default: QueueFlowWaitMsMax, Unit: "ms", Scope: "a flow's wait", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "It is a hundred years, which a timer can still count."},
+	{Name: "queue_stay_ms", Default: QueueStayMs, Least: 1, Unit: "ms", Scope: "a flow's wait", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "the run leaves its worker, and a later one replays its steps (Q-251)", Because: "A replay matters only if the wait is short."},
+	{Name: "queue_stay_steps_min", Default: QueueStayStepsMin, Least: 1, Unit: "steps", Scope: "job", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "a run that has replayed this many steps may stay in its worker through short waits (Q-251)", Because: "A shorter replay is cheap, and shows early whether a handler can be replayed."},
 	{Name: "queue_step_name_bytes_max", Default: QueueStepNameBytesMax, Unit: "bytes", Scope: "name of a step", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
 	{Name: "queue_any_steps_max", Default: QueueAnyStepsMax, Unit: "names", Scope: "wait for one of several steps", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "The names are in memory until one of those steps is done."},
 	{Name: "queue_any_bytes_max", Default: QueueAnyBytesMax, Unit: "bytes", Scope: "names of a wait for one of several steps", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "It has room for queue_any_steps_max names of the greatest length."},

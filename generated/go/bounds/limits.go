@@ -140,6 +140,8 @@ type Limits struct {
 	QueueOvertakenMs                   int64 // ms, 0 for queue_stall_ms
 	QueueRecordsMax                    int64 // records of finished jobs
 	QueueStepsMax                      int64 // steps
+	QueueStayMs                        int64 // ms
+	QueueStayStepsMin                  int64 // steps
 	QueuePausedGroupsMax               int64 // paused groups
 	QueueRatedGroupsMax                int64 // groups with a delivery in their rate's period
 	QueuePendingEndingsMax             int64 // stored endings that are not yet in their stream
@@ -363,6 +365,8 @@ func Default() Limits {
 		QueueOvertakenMs:                   QueueOvertakenMs,
 		QueueRecordsMax:                    QueueRecordsMax,
 		QueueStepsMax:                      QueueStepsMax,
+		QueueStayMs:                        QueueStayMs,
+		QueueStayStepsMin:                  QueueStayStepsMin,
 		QueuePausedGroupsMax:               QueuePausedGroupsMax,
 		QueueRatedGroupsMax:                QueueRatedGroupsMax,
 		QueuePendingEndingsMax:             QueuePendingEndingsMax,
@@ -750,6 +754,10 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueRecordsMax
 	case "queue_steps_max":
 		return &l.QueueStepsMax
+	case "queue_stay_ms":
+		return &l.QueueStayMs
+	case "queue_stay_steps_min":
+		return &l.QueueStayStepsMin
 	case "queue_paused_groups_max":
 		return &l.QueuePausedGroupsMax
 	case "queue_rated_groups_max":

@@ -364,6 +364,14 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Queue != nil {
 			return t.queueRerun(s, call, value)
 		}
+	case wire.TypeQueueRestart:
+		if t.Queue != nil {
+			return t.queueRestart(s, call, value)
+		}
+	case wire.TypeQueueStepResults:
+		if t.Queue != nil {
+			return t.queueStepResults(s, call, value)
+		}
 	case wire.TypeStreamBegin:
 		if t.Stream != nil {
 			return t.streamBegin(s, call, value)

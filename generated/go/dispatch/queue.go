@@ -101,6 +101,10 @@ type QueueHandler interface {
 	Failures(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueFailuresRequestView)
 	// Rerun: send a finished job again, as a new job.
 	Rerun(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueRerunRequestView)
+	// Restart: end a reservation, and let the job's flow begin again with a new body and without its steps.
+	Restart(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueRestartRequestView)
+	// StepResults: read the jobs of a closed step and of those after it, so that a replay need not ask for each.
+	StepResults(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueStepResultsRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -434,6 +438,9 @@ func (t *Table) queueRemove(s peer.Session, call peer.Call, value []byte) Outcom
 		}
 		if req.HasFreeSlot {
 			given = append(given, fmt.Sprint("FreeSlot=", req.FreeSlot))
+		}
+		if req.HasGraceful {
+			given = append(given, fmt.Sprint("Graceful=", req.Graceful))
 		}
 		peer.Audit(s, call, string(req.Route), "id", fmt.Sprint(req.MessageID), "settings", strings.Join(given, " "))
 	}
@@ -1354,5 +1361,59 @@ func (t *Table) queueRerun(s peer.Session, call peer.Call, value []byte) Outcome
 		peer.Audit(s, call, string(req.Route), "id", fmt.Sprint(req.MessageID), "settings", strings.Join(given, " "))
 	}
 	t.Queue.Rerun(s, call, target, req)
+	return Done
+}
+
+// queueRestart serves message 267.
+func (t *Table) queueRestart(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueRestartRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessConsume, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Restart(s, call, target, req)
+	return Done
+}
+
+// queueStepResults serves message 268.
+func (t *Table) queueStepResults(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueStepResultsRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessConsume, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.StepResults(s, call, target, req)
 	return Done
 }

@@ -288,11 +288,12 @@ var All = []httpshape.Endpoint{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "receipt", Kind: "receipt", Required: true},
 		{Name: "name", Kind: "string", Path: "Name", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
-		{Name: "timeout", Kind: "duration", Path: "Timeout?", Max: 31536000000, Limit: "queue_retry_delay_ms_max", Unit: 1},
+		{Name: "timeout", Kind: "duration", Path: "Timeout?", Max: 3155760000000, Limit: "queue_flow_wait_ms_max", Unit: 1},
 		{Name: "any", Kind: "array", Path: "Any?", Max: 256, Limit: "queue_any_steps_max", Members: []httpshape.Member{
 			{Kind: "string", Max: 36000, Limit: "queue_any_bytes_max"},
 		}},
 		{Name: "reset_attempts", Kind: "bool", Path: "ResetAttempts?"},
+		{Name: "until", Kind: "time", Path: "Until?", Max: 18446744073709551615},
 		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "state", Kind: "enum", Path: "State", Required: true, Members: []httpshape.Member{
@@ -317,6 +318,7 @@ var All = []httpshape.Endpoint{
 		{Name: "follows", Kind: "string", Path: "Follows?", Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "causes", Kind: "string", Path: "Causes?", Cut: true, Max: 1024, Limit: "queue_reason_bytes_max"},
 		{Name: "trace", Kind: "string", Path: "Trace?", Cut: true, KeepsEnd: true, Max: 8192, Limit: "queue_trace_bytes_max"},
+		{Name: "cancelled", Kind: "bool", Path: "Cancelled?"},
 	}, Reply: []httpshape.Member{
 		{Name: "stored", Kind: "bool", Path: "Stored", Required: true},
 	}},
@@ -325,6 +327,7 @@ var All = []httpshape.Endpoint{
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
 		{Name: "name", Kind: "string", Path: "Name", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "value", Kind: "bytes", Path: "Value", Required: true, Max: 16777216, Limit: "queue_value_bytes_max", MayBeLargeValue: true, FilePath: "ValueFile?"},
+		{Name: "generation", Kind: "long", Path: "Generation?", Max: 18446744073709551615},
 		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "value", Kind: "bytes", Path: "Value", Required: true, MayBeLargeValue: true, FilePath: "ValueFile?"},
@@ -339,6 +342,7 @@ var All = []httpshape.Endpoint{
 		{Name: "finished", Kind: "bool", Path: "Finished?"},
 		{Name: "omit_values", Kind: "bool", Path: "OmitValues?"},
 		{Name: "scope_token", Kind: "long", Path: "ScopeToken?", Max: 18446744073709551615},
+		{Name: "shield", Kind: "bool", Path: "Shield?"},
 		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "next", Kind: "string", Path: "Next?"},
@@ -372,8 +376,17 @@ var All = []httpshape.Endpoint{
 				}},
 				{Name: "created_at", Kind: "time", Path: "CreatedAt?"},
 				{Name: "done_at", Kind: "time", Path: "DoneAt?"},
+				{Name: "cancelled", Kind: "bool", Path: "Cancelled?", Required: true},
 			}},
 		}},
+		{Name: "generation", Kind: "long", Path: "Generation?"},
+		{Name: "clock", Kind: "time", Path: "Clock?"},
+	}},
+	{Name: "queue.restart", Type: 267, Custom: true, Request: []httpshape.Member{
+		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
+		{Name: "receipt", Kind: "receipt", Required: true},
+		{Name: "body", Kind: "bytes", Path: "Body", Required: true, Max: 65535, Limit: "record_value_max"},
+		{Name: "generation", Kind: "long", Path: "Generation?", Max: 18446744073709551615},
 	}},
 	{Name: "queue.signal", Type: 261, Key: "key", Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -381,6 +394,7 @@ var All = []httpshape.Endpoint{
 		{Name: "name", Kind: "string", Path: "Name", Required: true, Max: 128, Limit: "queue_step_name_bytes_max"},
 		{Name: "value", Kind: "bytes", Path: "Value", Required: true, Max: 16777216, Limit: "queue_value_bytes_max", MayBeLargeValue: true, FilePath: "ValueFile?"},
 		{Name: "key", Kind: "string", Path: "Key?", Max: 128, Limit: "queue_key_bytes_max"},
+		{Name: "exact", Kind: "bool", Path: "Exact?"},
 	}, Reply: []httpshape.Member{
 		{Name: "step", Kind: "string", Path: "Step", Required: true},
 		{Name: "duplicate", Kind: "bool", Path: "Duplicate", Required: true},
@@ -512,6 +526,8 @@ var All = []httpshape.Endpoint{
 		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
 		{Name: "history_kept", Kind: "bool", Path: "Record.HistoryKept?", Required: true},
 		{Name: "history_dropped", Kind: "bool", Path: "Record.HistoryDropped?", Required: true},
+		{Name: "cancel_requested", Kind: "bool", Path: "Record.CancelRequested?", Required: true},
+		{Name: "restarts", Kind: "long", Path: "Record.Restarts?"},
 	}},
 	{Name: "queue.get_unique", Type: 225, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -560,6 +576,8 @@ var All = []httpshape.Endpoint{
 		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
 		{Name: "history_kept", Kind: "bool", Path: "Record.HistoryKept?", Required: true},
 		{Name: "history_dropped", Kind: "bool", Path: "Record.HistoryDropped?", Required: true},
+		{Name: "cancel_requested", Kind: "bool", Path: "Record.CancelRequested?", Required: true},
+		{Name: "restarts", Kind: "long", Path: "Record.Restarts?"},
 	}},
 	{Name: "queue.wait", Type: 222, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -609,6 +627,8 @@ var All = []httpshape.Endpoint{
 		{Name: "superseded", Kind: "bool", Path: "Record.Superseded?", Required: true},
 		{Name: "history_kept", Kind: "bool", Path: "Record.HistoryKept?", Required: true},
 		{Name: "history_dropped", Kind: "bool", Path: "Record.HistoryDropped?", Required: true},
+		{Name: "cancel_requested", Kind: "bool", Path: "Record.CancelRequested?", Required: true},
+		{Name: "restarts", Kind: "long", Path: "Record.Restarts?"},
 	}},
 	{Name: "queue.follow", Streamed: true},
 	{Name: "queue.peek", Type: 214, ReadOnly: true, Request: []httpshape.Member{
@@ -656,6 +676,7 @@ var All = []httpshape.Endpoint{
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
 		{Name: "force", Kind: "bool", Path: "Force?"},
 		{Name: "free_slot", Kind: "bool", Path: "FreeSlot?"},
+		{Name: "graceful", Kind: "bool", Path: "Graceful?"},
 	}},
 	{Name: "queue.read_body", Type: 216, ReadOnly: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -829,6 +850,7 @@ var All = []httpshape.Endpoint{
 		{Name: "run_at", Kind: "time", Path: "RunAt?", Max: 18446744073709551615},
 		{Name: "end_wait", Kind: "bool", Path: "EndWait?"},
 		{Name: "forget_journal", Kind: "bool", Path: "ForgetJournal?"},
+		{Name: "advance_clock", Kind: "bool", Path: "AdvanceClock?"},
 	}},
 	{Name: "queue.set_priority", Type: 229, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
@@ -1337,6 +1359,7 @@ var Alternatives = []httpshape.Alternative{
 	{Name: "queue.closing", Advice: "Use an SDK."},
 	{Name: "queue.retry_dead_letter", Advice: "Use queue.retry_dead."},
 	{Name: "queue.drop_dead_letter", Advice: "Use queue.drop_dead."},
+	{Name: "queue.step_results", Advice: "Use an SDK."},
 	{Name: "stream.begin", Advice: "An append session needs a connection. Use stream.append."},
 	{Name: "stream.begin_wait", Advice: "An append session needs a connection. Use stream.append."},
 	{Name: "stream.commit", Advice: "An append session needs a connection. Use stream.append."},
@@ -1426,6 +1449,8 @@ var Statuses = []httpshape.Status{
 	{Code: 4016, Status: 409},
 	{Code: 4017, Status: 409},
 	{Code: 4018, Status: 410},
+	{Code: 4019, Status: 409},
+	{Code: 4020, Status: 409},
 	{Code: 5001, Status: 409},
 	{Code: 5002, Status: 400},
 	{Code: 5003, Status: 400},

@@ -136,6 +136,8 @@ func RestrictQueueJobRecord(m *wire.QueueJobRecord, wants func(wire.Capabilities
 	m.HasHistoryKept = m.HasHistoryKept && wants(wire.CapJobHistory)
 	m.HasHistoryDropped = m.HasHistoryDropped && wants(wire.CapJobHistory)
 	m.HasResultFile = m.HasResultFile && wants(wire.CapJobHistory)
+	m.HasCancelRequested = m.HasCancelRequested && wants(wire.CapFlowJournal)
+	m.HasRestarts = m.HasRestarts && wants(wire.CapFlowJournal)
 }
 
 // FromQueueEnqueueRequest copies the fields that m has.

@@ -766,6 +766,12 @@ type QueueJobRecord struct {
 	// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.
 	// The default is false.
 	HistoryDropped bool
+	// Whether it is unfinished or a dead letter, and a graceful cancel was requested. The default is false. Setting it
+	// fails with conn.unsupported if the broker lacks the capability flow_journal.
+	CancelRequested bool
+	// How often the flow of an unfinished job or a dead letter has restarted. The default is 0. Setting it fails with
+	// conn.unsupported if the broker lacks the capability flow_journal.
+	Restarts uint64
 }
 
 func _decodeQueueJobRecord(r wire.QueueJobRecord) (v QueueJobRecord) {
@@ -812,6 +818,12 @@ func _decodeQueueJobRecord(r wire.QueueJobRecord) (v QueueJobRecord) {
 	}
 	if r.HasHistoryDropped {
 		v.HistoryDropped = r.HistoryDropped
+	}
+	if r.HasCancelRequested {
+		v.CancelRequested = r.CancelRequested
+	}
+	if r.HasRestarts {
+		v.Restarts = r.Restarts
 	}
 	return v
 }
@@ -923,11 +935,17 @@ type QueueAwaitedStep struct {
 	State QueueAwaitState
 	// The step's value, or empty.
 	Value []byte
+	// Whether the run has stayed through a suspension, so that this reply is a new delivery with the same token. The
+	// broker may leave it unset.
+	Stayed *bool
 }
 
 func _decodeQueueAwaitedStep(r wire.QueueAwaitStepReply) (v QueueAwaitedStep) {
 	v.State = decodeWord(r.State, _numbersOfQueueAwaitState)
 	v.Value = r.Value
+	if r.HasStayed {
+		v.Stayed = decodePresent(r.Stayed)
+	}
 	return v
 }
 
@@ -1018,6 +1036,9 @@ type QueueStep struct {
 	// The journal's entry for the call that has waited for it. It is listed only with scope_token. The default is
 	// unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
 	WaitCall *QueueStepCall
+	// Whether a graceful cancel has ended it. The default is false. Setting it fails with conn.unsupported if the
+	// broker lacks the capability flow_journal.
+	Cancelled bool
 }
 
 func _decodeQueueStep(r wire.QueueStep) (v QueueStep) {
@@ -1055,6 +1076,9 @@ func _decodeQueueStep(r wire.QueueStep) (v QueueStep) {
 	}
 	if r.HasWaitCall {
 		v.WaitCall = decodePresent(_decodeQueueStepCall(r.WaitCall))
+	}
+	if r.HasCancelled {
+		v.Cancelled = r.Cancelled
 	}
 	return v
 }
@@ -1988,13 +2012,17 @@ type QueueCancelOptions struct {
 	// to a job that is already cancelled, and without force to one whose worker's session has ended. The default is
 	// false.
 	FreeSlot bool
+	// Let the job's flow clean up, children first, and return once that request is durable. It applies to a job in any
+	// state, and excludes the other options. A second request changes nothing. The default is false. Setting it fails
+	// with conn.unsupported if the broker lacks the capability flow_journal.
+	Graceful bool
 }
 
 // Cancel removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
-// reserved message, is left as it is, and the call fails.
+// reserved message, is left as it is, and the call fails. With graceful, a flow runs its clean-up first.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// queue.message_not_waiting, queue.backend_error.
+// queue.message_not_waiting, queue.backend_error, queue.retry_blocked.
 //
 // route: The queue.
 //
@@ -2010,6 +2038,9 @@ func (c *QueueClient) Cancel(ctx context.Context, route string, messageID uint64
 	}
 	if o.FreeSlot {
 		request.FreeSlot, request.HasFreeSlot = o.FreeSlot, true
+	}
+	if o.Graceful {
+		request.Graceful, request.HasGraceful = o.Graceful, true
 	}
 	return c.ask(ctx, &e, &request, &wire.QueueRemoveReply{})
 }
@@ -2446,6 +2477,9 @@ type QueueRescheduleOptions struct {
 	// A suspended job or a dead letter stays as it is otherwise. The default is false. Setting it fails with
 	// conn.unsupported if the broker lacks the capability flow_journal.
 	ForgetJournal bool
+	// For tests. Move the job's clock forward by the time that is skipped. The default is false. Setting it fails with
+	// conn.unsupported if the broker lacks the capability flow_journal.
+	AdvanceClock bool
 }
 
 // Reschedule replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without
@@ -2474,6 +2508,9 @@ func (c *QueueClient) Reschedule(ctx context.Context, route string, messageID ui
 	}
 	if o.ForgetJournal {
 		request.ForgetJournal, request.HasForgetJournal = o.ForgetJournal, true
+	}
+	if o.AdvanceClock {
+		request.AdvanceClock, request.HasAdvanceClock = o.AdvanceClock, true
 	}
 	return c.ask(ctx, &e, &request, &wire.QueueRescheduleReply{})
 }
@@ -2648,6 +2685,9 @@ type QueueSetStepOptions struct {
 	// For the scope flow. The call's entry in the journal, in case a failover has lost it. The default is unset.
 	// Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
 	Call *QueueStepCall
+	// For the scope flow. The generation that its listing has shown, so that a value from before a restart is rejected.
+	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+	Generation *uint64
 }
 
 // SetStep gives a step of a job its value, and returns once that is durable. A job that waits for the step
@@ -2675,6 +2715,9 @@ func (c *QueueClient) SetStep(ctx context.Context, route string, messageID uint6
 	if o.Call != nil {
 		request.Call, request.HasCall = QueueStepCall.encode(*o.Call, &e), true
 	}
+	if o.Generation != nil {
+		request.Generation, request.HasGeneration = *o.Generation, true
+	}
 	var r wire.QueueSetStepReply
 	if err := c.askWithValue(ctx, &e, &request, &r, valueFields{&request.Value, &request.ValueFile, &request.HasValueFile}); err != nil {
 		return v, err
@@ -2689,7 +2732,7 @@ func (c *QueueClient) SetStep(ctx context.Context, route string, messageID uint6
 // QueueAwaitStepOptions are the options of AwaitStep. Nil and the zero value mean the defaults.
 type QueueAwaitStepOptions struct {
 	// How long from now the step times out. Only the first timeout of a step counts. It is a whole number of
-	// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The default is
+	// milliseconds and is never rounded. The maximum is 3155760000000 ms (queue_flow_wait_ms_max). The default is
 	// unset.
 	Timeout *time.Duration
 	// Other steps of the job. This step is done when one of them is not open, and its value is that step's name. It
@@ -2700,6 +2743,15 @@ type QueueAwaitStepOptions struct {
 	// For the scope flow. The wait's entry in the journal. The default is unset. Setting it fails with conn.unsupported
 	// if the broker lacks the capability flow_journal.
 	Call *QueueStepCall
+	// When the step times out, on the job's clock, instead of a timeout. A time in the past means now. It is truncated
+	// to milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+	// flow_journal.
+	Until time.Time
+	// For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait.
+	// It is a whole number of milliseconds and is never rounded. The maximum is 3155760000000 ms
+	// (queue_flow_wait_ms_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
+	// capability flow_journal.
+	Stay time.Duration
 }
 
 // AwaitStep returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and
@@ -2707,7 +2759,7 @@ type QueueAwaitStepOptions struct {
 // step is done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
+// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported, queue.job_cancelled.
 //
 // route: The job's queue.
 //
@@ -2735,6 +2787,12 @@ func (c *QueueClient) AwaitStep(ctx context.Context, route string, messageID uin
 	}
 	if o.Call != nil {
 		request.Call, request.HasCall = QueueStepCall.encode(*o.Call, &e), true
+	}
+	if !o.Until.IsZero() {
+		request.Until, request.HasUntil = encodeInstant(&e, "until", o.Until), true
+	}
+	if o.Stay != 0 {
+		request.Stay, request.HasStay = encodeDuration[uint64](&e, "stay", o.Stay, 1), true
 	}
 	var r wire.QueueAwaitStepReply
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
@@ -2764,6 +2822,12 @@ type QueueStepsOptions struct {
 	// For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin.
 	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
 	Call *QueueStepCall
+	// With name and scope_token. The step's function begins even if a graceful cancel was requested. The default is
+	// false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+	Shield bool
+	// For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over.
+	// The default is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+	Stopping bool
 }
 
 // Steps yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
@@ -2771,7 +2835,8 @@ type QueueStepsOptions struct {
 // it, and stops at the first error.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
+// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported, queue.inflight_expired,
+// queue.job_cancelled.
 //
 // route: The job's queue.
 //
@@ -2796,6 +2861,12 @@ func (c *QueueClient) Steps(ctx context.Context, route string, messageID uint64,
 	}
 	if o.Call != nil {
 		request.Call, request.HasCall = QueueStepCall.encode(*o.Call, &e), true
+	}
+	if o.Shield {
+		request.Shield, request.HasShield = o.Shield, true
+	}
+	if o.Stopping {
+		request.Stopping, request.HasStopping = o.Stopping, true
 	}
 	listing := paged(&e, func(cursor string, resumed bool) (listingPage[wire.QueueStep, string], error) {
 		request := request // each loop over the result starts from the first page
@@ -2867,13 +2938,17 @@ type QueueSignalOptions struct {
 	// An idempotency key. If the job has a signal with this name and key, nothing is stored. The limit is 128 bytes
 	// (queue_key_bytes_max). The default is empty.
 	Key string
+	// The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with
+	// queue.wait_ended if that wait has timed out, was cancelled or has another signal. The default is false. Setting
+	// it fails with conn.unsupported if the broker lacks the capability flow_journal.
+	Exact bool
 }
 
 // Signal sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in
 // the order of sending, and may precede it. Without a key, calling again sends a second signal.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
+// queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full, queue.wait_ended.
 //
 // route: The job's queue.
 //
@@ -2892,6 +2967,9 @@ func (c *QueueClient) Signal(ctx context.Context, route string, messageID uint64
 	request.Value = value
 	if o.Key != "" {
 		request.Key, request.HasKey = o.Key, true
+	}
+	if o.Exact {
+		request.Exact, request.HasExact = o.Exact, true
 	}
 	var r wire.QueueSignalReply
 	if err := c.askWithValue(ctx, &e, &request, &r, valueFields{&request.Value, &request.ValueFile, &request.HasValueFile}); err != nil {

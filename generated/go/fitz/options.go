@@ -205,6 +205,9 @@ type StepOptions struct {
 	// Otherwise such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
 	// ask the flow whether it is patched instead. The default is false.
 	Added bool
+	// Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call. Give it
+	// to every step of a clean-up or an undo. The default is false.
+	Shield bool
 }
 
 // complete returns the options with their defaults filled in, and the error of the first invalid one.

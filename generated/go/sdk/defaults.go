@@ -149,4 +149,5 @@ const (
 	MessageFlowStoredFailure    = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace"
 	MessageFlowFailureHeld      = "still runs, and the failure of another step waits for it. Give it a timeout"
 	MessageFlowStillRunning     = "Its function did not return when it was cancelled, so its effect may yet happen"
+	MessageFlowCancelled        = "was cancelled, because its job has a graceful cancel"
 )

@@ -195,7 +195,7 @@ func PlainOperations() []PlainOperation {
 		},
 		{
 			Operation: &QueueRemoveOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting, queue.backend_error.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting, queue.backend_error, queue.retry_blocked.",
 			Reply:     new(wire.QueueRemoveReply),
 			Request:   &wire.QueueRemoveRequest{},
 		},
@@ -315,13 +315,13 @@ func PlainOperations() []PlainOperation {
 		},
 		{
 			Operation: &QueueAwaitStepOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported, queue.job_cancelled.",
 			Reply:     new(wire.QueueAwaitStepReply),
 			Request:   &wire.QueueAwaitStepRequest{},
 		},
 		{
 			Operation: &QueueStepsOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported, queue.inflight_expired, queue.job_cancelled.",
 			Reply:     new(wire.QueueStepsReply),
 			Request:   &wire.QueueStepsRequest{},
 		},
@@ -345,7 +345,7 @@ func PlainOperations() []PlainOperation {
 		},
 		{
 			Operation: &QueueSignalOperation,
-			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.",
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full, queue.wait_ended.",
 			Reply:     new(wire.QueueSignalReply),
 			Request:   &wire.QueueSignalRequest{},
 		},
@@ -378,6 +378,18 @@ func PlainOperations() []PlainOperation {
 			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.no_history, queue.message_not_finished, queue.backend_error, storage.corrupt, attachment.not_found, attachment.full.",
 			Reply:     new(wire.QueueRerunReply),
 			Request:   &wire.QueueRerunRequest{},
+		},
+		{
+			Operation: &QueueRestartOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.inflight_expired, queue.backend_error, storage.corrupt.",
+			Reply:     new(wire.QueueRestartReply),
+			Request:   &wire.QueueRestartRequest{},
+		},
+		{
+			Operation: &QueueStepResultsOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, attachment.unsupported.",
+			Reply:     new(wire.QueueStepResultsReply),
+			Request:   &wire.QueueStepResultsRequest{},
 		},
 		{
 			Operation: &StreamBeginOperation,

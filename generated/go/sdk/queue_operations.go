@@ -375,6 +375,9 @@ var QueueRemoveOperation = Operation{
 		if m.(*wire.QueueRemoveRequest).HasFreeSlot {
 			needs |= wire.CapJobEndings
 		}
+		if m.(*wire.QueueRemoveRequest).HasGraceful {
+			needs |= wire.CapFlowJournal
+		}
 		return needs
 	},
 	Type: wire.TypeQueueRemove,
@@ -382,7 +385,7 @@ var QueueRemoveOperation = Operation{
 
 // QueueRemove: remove a message that is waiting, or with force one that is reserved. The broker may reject it with
 // queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting,
-// queue.backend_error.
+// queue.backend_error, queue.retry_blocked.
 func QueueRemove(ctx context.Context, c Caller, request *wire.QueueRemoveRequest) (reply wire.QueueRemoveReply, err error) {
 	err = c.Exchange(ctx, &QueueRemoveOperation, request.Route, request, &reply)
 	return reply, err
@@ -661,6 +664,9 @@ var QueueRescheduleOperation = Operation{
 		if m.(*wire.QueueRescheduleRequest).HasForgetJournal {
 			needs |= wire.CapFlowJournal
 		}
+		if m.(*wire.QueueRescheduleRequest).HasAdvanceClock {
+			needs |= wire.CapFlowJournal
+		}
 		return needs
 	},
 	Type: wire.TypeQueueReschedule,
@@ -668,7 +674,7 @@ var QueueRescheduleOperation = Operation{
 
 // QueueReschedule: change when a waiting job becomes ready. The broker may reject it with queue.bad_request,
 // queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting, queue.backend_error. (Q-103,
-//
+//
 func QueueReschedule(ctx context.Context, c Caller, request *wire.QueueRescheduleRequest) (reply wire.QueueRescheduleReply, err error) {
 	err = c.Exchange(ctx, &QueueRescheduleOperation, request.Route, request, &reply)
 	return reply, err
@@ -802,6 +808,9 @@ var QueueSetStepOperation = Operation{
 		if m.(*wire.QueueSetStepRequest).HasCall {
 			needs |= wire.CapFlowJournal
 		}
+		if m.(*wire.QueueSetStepRequest).HasGeneration {
+			needs |= wire.CapFlowJournal
+		}
 		return needs
 	},
 	Type: wire.TypeQueueSetStep,
@@ -831,6 +840,12 @@ var QueueAwaitStepOperation = Operation{
 		if m.(*wire.QueueAwaitStepRequest).HasCall {
 			needs |= wire.CapFlowJournal
 		}
+		if m.(*wire.QueueAwaitStepRequest).HasUntil {
+			needs |= wire.CapFlowJournal
+		}
+		if m.(*wire.QueueAwaitStepRequest).HasStay {
+			needs |= wire.CapFlowJournal
+		}
 		return needs
 	},
 	Type: wire.TypeQueueAwaitStep,
@@ -838,8 +853,8 @@ var QueueAwaitStepOperation = Operation{
 
 // QueueAwaitStep: return a step that is done, or else end the reservation and suspend the job until it is. The broker
 // may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported. (Q-132, Q-133, Q-137, Q-139,
-//
+// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported, queue.job_cancelled. (Q-132,
+//
 func QueueAwaitStep(ctx context.Context, c Caller, request *wire.QueueAwaitStepRequest) (reply wire.QueueAwaitStepReply, err error) {
 	err = c.Exchange(ctx, &QueueAwaitStepOperation, request.Route, request, &reply)
 	return reply, err
@@ -864,6 +879,12 @@ var QueueStepsOperation = Operation{
 		if m.(*wire.QueueStepsRequest).HasCall {
 			needs |= wire.CapFlowJournal
 		}
+		if m.(*wire.QueueStepsRequest).HasShield {
+			needs |= wire.CapFlowJournal
+		}
+		if m.(*wire.QueueStepsRequest).HasStopping {
+			needs |= wire.CapFlowJournal
+		}
 		return needs
 	},
 	ReadOnly: true,
@@ -871,8 +892,8 @@ var QueueStepsOperation = Operation{
 }
 
 // QueueSteps: read one page of a job's steps. The broker may reject it with queue.bad_request, queue.unauthorized,
-// queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
-//
+// queue.full, queue.message_not_found, queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported,
+// queue.inflight_expired, queue.job_cancelled.
 func QueueSteps(ctx context.Context, c Caller, request *wire.QueueStepsRequest) (reply wire.QueueStepsReply, err error) {
 	err = c.Exchange(ctx, &QueueStepsOperation, request.Route, request, &reply)
 	return reply, err
@@ -937,7 +958,7 @@ var QueueFailStepOperation = Operation{
 
 // QueueFailStep: store the failure of a step's function as its result, unless it has one. The broker may reject it with
 // queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.inflight_expired,
-// queue.backend_error, storage.corrupt.
+// queue.backend_error, storage.corrupt.
 func QueueFailStep(ctx context.Context, c Caller, request *wire.QueueFailStepRequest) (reply wire.QueueFailStepReply, err error) {
 	err = c.Exchange(ctx, &QueueFailStepOperation, request.Route, request, &reply)
 	return reply, err
@@ -950,6 +971,9 @@ var QueueSignalOperation = Operation{
 	Name:   "queue.signal",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapFlowScope
+		if m.(*wire.QueueSignalRequest).HasExact {
+			needs |= wire.CapFlowJournal
+		}
 		return needs
 	},
 	Type: wire.TypeQueueSignal,
@@ -957,7 +981,7 @@ var QueueSignalOperation = Operation{
 
 // QueueSignal: give a value to a job's next wait with a name. The broker may reject it with queue.bad_request,
 // queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error, attachment.bad_request,
-// attachment.not_found, attachment.full.
+// attachment.not_found, attachment.full, queue.wait_ended.
 func QueueSignal(ctx context.Context, c Caller, request *wire.QueueSignalRequest) (reply wire.QueueSignalReply, err error) {
 	err = c.Exchange(ctx, &QueueSignalOperation, request.Route, request, &reply)
 	return reply, err
@@ -1058,6 +1082,47 @@ var QueueRerunOperation = Operation{
 // queue.backend_error, storage.corrupt, attachment.not_found, attachment.full.
 func QueueRerun(ctx context.Context, c Caller, request *wire.QueueRerunRequest) (reply wire.QueueRerunReply, err error) {
 	err = c.Exchange(ctx, &QueueRerunOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueRestartOperation is what is known of QueueRestart.
+var QueueRestartOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.restart",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapFlowJournal
+		return needs
+	},
+	Type: wire.TypeQueueRestart,
+}
+
+// QueueRestart: end a reservation, and let the job's flow begin again with a new body and without its steps. The broker
+// may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+// queue.inflight_expired, queue.backend_error, storage.corrupt.
+func QueueRestart(ctx context.Context, c Caller, request *wire.QueueRestartRequest) (reply wire.QueueRestartReply, err error) {
+	err = c.Exchange(ctx, &QueueRestartOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueStepResultsOperation is what is known of QueueStepResults.
+var QueueStepResultsOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.step_results",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapFlowJournal
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeQueueStepResults,
+}
+
+// QueueStepResults: read the jobs of a closed step and of those after it, so that a replay need not ask for each. The
+// broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+// queue.backend_error, storage.corrupt, attachment.unsupported.
+func QueueStepResults(ctx context.Context, c Caller, request *wire.QueueStepResultsRequest) (reply wire.QueueStepResultsReply, err error) {
+	err = c.Exchange(ctx, &QueueStepResultsOperation, request.Route, request, &reply)
 	return reply, err
 }
 

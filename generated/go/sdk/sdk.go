@@ -66,6 +66,8 @@ const (
 	CodeQueueNoHistory                     = "queue.no_history"                      // the job has finished, and its record has no history
 	CodeQueueMessageNotFinished            = "queue.message_not_finished"            // the job is neither completed nor cancelled
 	CodeQueueResultDropped                 = "queue.result_dropped"                  // the job has finished, and its result is not kept
+	CodeQueueWaitEnded                     = "queue.wait_ended"                      // the wait that a signal names has timed out, was cancelled or has another signal
+	CodeQueueJobCancelled                  = "queue.job_cancelled"                   // the job has a graceful cancel, which ends this step or wait; clean up, and then complete the job
 	CodeLeaseHeld                          = "lease.held"                            // another owner holds the lease, and no wait was requested
 	CodeLeaseInvalidFence                  = "lease.invalid_fence"                   // right owner, wrong fencing token
 	CodeLeaseExpired                       = "lease.expired"                         // RENEW after expiry
@@ -318,6 +320,7 @@ const (
 	OpKVSubscribe          = "kv.subscribe"           // Subscribe to commit notifications.
 	OpQueueReceive         = "queue.receive"          // Reserve messages.
 	OpQueueProcess         = "queue.process"          // Run the handler of one job.
+	OpQueueStep            = "step"                   // Run one try of the function of a flow's step.
 	OpQueueExtend          = "queue.extend"           // Replace the expiry of a reservation.
 	OpQueueComplete        = "queue.complete"         // Remove a reserved message.
 	OpQueueKeep            = "queue.keep"             // Store or renew the reservation of a running handler.
@@ -391,6 +394,8 @@ const (
 	AttributeDestination   = "messaging.destination.name"     // The route or selector. Metrics have it if the span's name does, and have _OTHER beyond sdk_metric_routes_max routes.
 	AttributeMessageID     = "messaging.message.id"           // The id of the job that a handler has, in spans only.
 	AttributeAttempt       = "messaging.fitz.message.attempt" // The job's attempt, from 1, in spans only.
+	AttributeStepName      = "messaging.fitz.step.name"       // The name of a flow's step, in spans only.
+	AttributeStepTry       = "messaging.fitz.step.try"        // The try of the step's function in this run, from 1, in spans only.
 	AttributeBatchCount    = "messaging.batch.message_count"  // How many messages a batch operation sent or received, in spans only.
 	AttributeServerAddress = "server.address"                 // Host of the broker.
 	AttributeServerPort    = "server.port"                    // Port of the broker.
@@ -517,6 +522,8 @@ var CodeClasses = map[string]string{
 	CodeQueueNoHistory:                     ClassQueueError,
 	CodeQueueMessageNotFinished:            ClassQueueError,
 	CodeQueueResultDropped:                 ClassQueueError,
+	CodeQueueWaitEnded:                     ClassQueueError,
+	CodeQueueJobCancelled:                  ClassQueueError,
 	CodeLeaseHeld:                          ClassLeaseHeld,
 	CodeLeaseInvalidFence:                  ClassLeaseFenced,
 	CodeLeaseExpired:                       ClassLeaseExpired,

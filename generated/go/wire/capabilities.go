@@ -84,7 +84,8 @@ const (
 	// CapJobHistory: the failures of a job, with their causes and stack traces, the times of steps, the history of finished
 	// jobs, running one again, and large values of steps, signals and results.
 	CapJobHistory Capabilities = 1 << 42
-	// CapFlowJournal: the journal of a flow's calls, and jobs that are delayed because a run has diverged from it.
+	// CapFlowJournal: the journal of a flow's calls, jobs that are delayed because a run has diverged from it, graceful
+	// cancels, restarts, and runs that stay in their worker.
 	CapFlowJournal Capabilities = 1 << 43
 )
 
@@ -355,6 +356,8 @@ var Permissions = []Permission{
 	{TypeQueueLargestGroups, "queue.largest_groups", "queue", AccessRead, false},
 	{TypeQueueFailures, "queue.failures", "queue", AccessConsume, false},
 	{TypeQueueRerun, "queue.rerun", "queue", AccessWrite, false},
+	{TypeQueueRestart, "queue.restart", "queue", AccessConsume, false},
+	{TypeQueueStepResults, "queue.step_results", "queue", AccessConsume, false},
 	{TypeStreamBegin, "stream.begin", "stream", AccessWrite, false},
 	{TypeStreamRead, "stream.read", "stream", AccessRead, false},
 	{TypeStreamLast, "stream.last", "stream", AccessRead, false},
@@ -548,6 +551,11 @@ var Actions = []Action{
 		{"queue", AccessConsume, "the route", false, false, "", ""}}},
 	{TypeQueueRerun, []string{"queue.rerun"}, []Need{
 		{"queue", AccessWrite, "the route", false, false, "", ""}}},
+	{TypeQueueRestart, []string{"queue.restart"}, []Need{
+		{"queue", AccessConsume, "the route", false, false, "", ""}}},
+	{TypeQueueStepResults, []string{"queue.step_results"}, []Need{
+		{"queue", AccessConsume, "the route", false, false, "", ""},
+		{"queue", AccessAwait, "the queue of a listed job", false, true, "", ""}}},
 	{TypeStreamBegin, []string{"stream.begin"}, []Need{
 		{"stream", AccessWrite, "the route", false, false, "", ""}}},
 	{TypeStreamAppend, []string{"stream.append"}, []Need{}},

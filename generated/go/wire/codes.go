@@ -72,6 +72,8 @@ const (
 	CodeQueueNoHistory                     Code = 4016  // the job has finished, and its record has no history
 	CodeQueueMessageNotFinished            Code = 4017  // the job is neither completed nor cancelled
 	CodeQueueResultDropped                 Code = 4018  // the job has finished, and its result is not kept
+	CodeQueueWaitEnded                     Code = 4019  // the wait that a signal names has timed out, was cancelled or has another signal
+	CodeQueueJobCancelled                  Code = 4020  // the job has a graceful cancel, which ends this step or wait; clean up, and then complete the job
 	CodeLeaseHeld                          Code = 5001  // another owner holds the lease, and no wait was requested
 	CodeLeaseInvalidFence                  Code = 5002  // right owner, wrong fencing token
 	CodeLeaseExpired                       Code = 5003  // RENEW after expiry
@@ -232,6 +234,8 @@ var Codes = []CodeInfo{
 	{Code: CodeQueueNoHistory, Name: "QUEUE_NO_HISTORY", Text: "queue.no_history", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the job has finished, and its record has no history"},
 	{Code: CodeQueueMessageNotFinished, Name: "QUEUE_MESSAGE_NOT_FINISHED", Text: "queue.message_not_finished", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the job is neither completed nor cancelled"},
 	{Code: CodeQueueResultDropped, Name: "QUEUE_RESULT_DROPPED", Text: "queue.result_dropped", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the job has finished, and its result is not kept"},
+	{Code: CodeQueueWaitEnded, Name: "QUEUE_WAIT_ENDED", Text: "queue.wait_ended", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the wait that a signal names has timed out, was cancelled or has another signal"},
+	{Code: CodeQueueJobCancelled, Name: "QUEUE_JOB_CANCELLED", Text: "queue.job_cancelled", Domain: "queue", Retry: RetryNever, Outcome: OutcomeRejected, Class: "QueueError", Doc: "the job has a graceful cancel, which ends this step or wait; clean up, and then complete the job"},
 	{Code: CodeLeaseHeld, Name: "LEASE_HELD", Text: "lease.held", Domain: "lease", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "LeaseHeld", Doc: "another owner holds the lease, and no wait was requested"},
 	{Code: CodeLeaseInvalidFence, Name: "LEASE_INVALID_FENCE", Text: "lease.invalid_fence", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseFenced", Doc: "right owner, wrong fencing token"},
 	{Code: CodeLeaseExpired, Name: "LEASE_EXPIRED", Text: "lease.expired", Domain: "lease", Retry: RetryNever, Outcome: OutcomeRejected, Class: "LeaseExpired", Doc: "RENEW after expiry"},

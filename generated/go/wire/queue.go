@@ -1734,12 +1734,19 @@ type QueueJobRecord struct {
 	// A result above queue_result_bytes_max, in place of result; on the wire only with HasResultFile.
 	ResultFile    QueueValueFile
 	HasResultFile bool
+	// Whether it is unfinished or a dead letter, and a graceful cancel was requested; on the wire only with
+	// HasCancelRequested.
+	CancelRequested    bool
+	HasCancelRequested bool
+	// How often the flow of an unfinished job or a dead letter has restarted; on the wire only with HasRestarts.
+	Restarts    uint64
+	HasRestarts bool
 }
 
 // Sizes of a QueueJobRecord on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueJobRecordMinSize = 46
-	QueueJobRecordMaxSize = 28109
+	QueueJobRecordMaxSize = 28120
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -1788,93 +1795,109 @@ func (m *QueueJobRecord) write(w *codec.Writer) {
 	w.String(&fieldQueueJobRecord_Progress, m.Progress, bounds.QueueProgressBytesMax)
 	w.Bytes(&fieldQueueJobRecord_Result, m.Result, bounds.QueueResultBytesMax)
 	w.Bool(m.ResultDropped)
-	if m.HasParent || m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile {
+	if m.HasParent || m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile || m.HasCancelRequested || m.HasRestarts {
 		w.Bool(m.HasParent)
 	}
 	if m.HasParent {
 		m.Parent.write(w)
 	}
-	if m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile {
+	if m.HasDepth || m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile || m.HasCancelRequested || m.HasRestarts {
 		w.Bool(m.HasDepth)
 	}
 	if m.HasDepth {
 		w.U32(m.Depth)
 	}
-	if m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile {
+	if m.HasAwaitedStep || m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile || m.HasCancelRequested || m.HasRestarts {
 		w.Bool(m.HasAwaitedStep)
 	}
 	if m.HasAwaitedStep {
 		w.String(&fieldQueueJobRecord_AwaitedStep, m.AwaitedStep, bounds.QueueStepNameBytesMax)
 	}
-	if m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile {
+	if m.HasWaits || m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile || m.HasCancelRequested || m.HasRestarts {
 		w.Bool(m.HasWaits)
 	}
 	if m.HasWaits {
 		writeQueueJobWaitList(w, &fieldQueueJobRecord_Waits, codec.ListShape{Most: bounds.QueueWaitCausesMax, MostBytes: bounds.QueueWaitsBytesMax}, m.Waits)
 	}
-	if m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile {
+	if m.HasSuperseded || m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile || m.HasCancelRequested || m.HasRestarts {
 		w.Bool(m.HasSuperseded)
 	}
 	if m.HasSuperseded {
 		w.Bool(m.Superseded)
 	}
-	if m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile {
+	if m.HasHistoryKept || m.HasHistoryDropped || m.HasResultFile || m.HasCancelRequested || m.HasRestarts {
 		w.Bool(m.HasHistoryKept)
 	}
 	if m.HasHistoryKept {
 		w.Bool(m.HistoryKept)
 	}
-	if m.HasHistoryDropped || m.HasResultFile {
+	if m.HasHistoryDropped || m.HasResultFile || m.HasCancelRequested || m.HasRestarts {
 		w.Bool(m.HasHistoryDropped)
 	}
 	if m.HasHistoryDropped {
 		w.Bool(m.HistoryDropped)
 	}
-	if m.HasResultFile {
+	if m.HasResultFile || m.HasCancelRequested || m.HasRestarts {
 		w.Bool(m.HasResultFile)
 	}
 	if m.HasResultFile {
 		m.ResultFile.write(w)
 	}
+	if m.HasCancelRequested || m.HasRestarts {
+		w.Bool(m.HasCancelRequested)
+	}
+	if m.HasCancelRequested {
+		w.Bool(m.CancelRequested)
+	}
+	if m.HasRestarts {
+		w.Bool(m.HasRestarts)
+	}
+	if m.HasRestarts {
+		w.U64(m.Restarts)
+	}
 }
 
 // QueueJobRecordView is a QueueJobRecord whose text, bytes and lists alias the value that it was read from.
 type QueueJobRecordView struct {
-	ID                uint64
-	State             QueueJobState
-	Attempts          uint32
-	MaxAttempts       uint32
-	Priority          int32
-	Group             []byte
-	Unique            []byte
-	SentAt            uint64
-	HasSentAt         bool
-	ReadyAt           uint64
-	HasReadyAt        bool
-	ExpiresAt         uint64
-	HasExpiresAt      bool
-	FinishedAt        uint64
-	HasFinishedAt     bool
-	LastError         []byte
-	Progress          []byte
-	Result            []byte
-	ResultDropped     bool
-	Parent            QueueParentView
-	HasParent         bool
-	Depth             uint32
-	HasDepth          bool
-	AwaitedStep       []byte
-	HasAwaitedStep    bool
-	Waits             QueueJobWaitList
-	HasWaits          bool
-	Superseded        bool
-	HasSuperseded     bool
-	HistoryKept       bool
-	HasHistoryKept    bool
-	HistoryDropped    bool
-	HasHistoryDropped bool
-	ResultFile        QueueValueFileView
-	HasResultFile     bool
+	ID                 uint64
+	State              QueueJobState
+	Attempts           uint32
+	MaxAttempts        uint32
+	Priority           int32
+	Group              []byte
+	Unique             []byte
+	SentAt             uint64
+	HasSentAt          bool
+	ReadyAt            uint64
+	HasReadyAt         bool
+	ExpiresAt          uint64
+	HasExpiresAt       bool
+	FinishedAt         uint64
+	HasFinishedAt      bool
+	LastError          []byte
+	Progress           []byte
+	Result             []byte
+	ResultDropped      bool
+	Parent             QueueParentView
+	HasParent          bool
+	Depth              uint32
+	HasDepth           bool
+	AwaitedStep        []byte
+	HasAwaitedStep     bool
+	Waits              QueueJobWaitList
+	HasWaits           bool
+	Superseded         bool
+	HasSuperseded      bool
+	HistoryKept        bool
+	HasHistoryKept     bool
+	HistoryDropped     bool
+	HasHistoryDropped  bool
+	ResultFile         QueueValueFileView
+	HasResultFile      bool
+	CancelRequested    bool
+	HasCancelRequested bool
+	Restarts           uint64
+	HasRestarts        bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1889,41 +1912,45 @@ func (v *QueueJobRecordView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueJobRecordView) Owned() QueueJobRecord {
 	return QueueJobRecord{
-		ID:                v.ID,
-		State:             v.State,
-		Attempts:          v.Attempts,
-		MaxAttempts:       v.MaxAttempts,
-		Priority:          v.Priority,
-		Group:             string(v.Group),
-		Unique:            string(v.Unique),
-		SentAt:            v.SentAt,
-		HasSentAt:         v.HasSentAt,
-		ReadyAt:           v.ReadyAt,
-		HasReadyAt:        v.HasReadyAt,
-		ExpiresAt:         v.ExpiresAt,
-		HasExpiresAt:      v.HasExpiresAt,
-		FinishedAt:        v.FinishedAt,
-		HasFinishedAt:     v.HasFinishedAt,
-		LastError:         string(v.LastError),
-		Progress:          string(v.Progress),
-		Result:            append([]byte(nil), v.Result...),
-		ResultDropped:     v.ResultDropped,
-		Parent:            v.Parent.Owned(),
-		HasParent:         v.HasParent,
-		Depth:             v.Depth,
-		HasDepth:          v.HasDepth,
-		AwaitedStep:       string(v.AwaitedStep),
-		HasAwaitedStep:    v.HasAwaitedStep,
-		Waits:             v.Waits.Owned(),
-		HasWaits:          v.HasWaits,
-		Superseded:        v.Superseded,
-		HasSuperseded:     v.HasSuperseded,
-		HistoryKept:       v.HistoryKept,
-		HasHistoryKept:    v.HasHistoryKept,
-		HistoryDropped:    v.HistoryDropped,
-		HasHistoryDropped: v.HasHistoryDropped,
-		ResultFile:        v.ResultFile.Owned(),
-		HasResultFile:     v.HasResultFile,
+		ID:                 v.ID,
+		State:              v.State,
+		Attempts:           v.Attempts,
+		MaxAttempts:        v.MaxAttempts,
+		Priority:           v.Priority,
+		Group:              string(v.Group),
+		Unique:             string(v.Unique),
+		SentAt:             v.SentAt,
+		HasSentAt:          v.HasSentAt,
+		ReadyAt:            v.ReadyAt,
+		HasReadyAt:         v.HasReadyAt,
+		ExpiresAt:          v.ExpiresAt,
+		HasExpiresAt:       v.HasExpiresAt,
+		FinishedAt:         v.FinishedAt,
+		HasFinishedAt:      v.HasFinishedAt,
+		LastError:          string(v.LastError),
+		Progress:           string(v.Progress),
+		Result:             append([]byte(nil), v.Result...),
+		ResultDropped:      v.ResultDropped,
+		Parent:             v.Parent.Owned(),
+		HasParent:          v.HasParent,
+		Depth:              v.Depth,
+		HasDepth:           v.HasDepth,
+		AwaitedStep:        string(v.AwaitedStep),
+		HasAwaitedStep:     v.HasAwaitedStep,
+		Waits:              v.Waits.Owned(),
+		HasWaits:           v.HasWaits,
+		Superseded:         v.Superseded,
+		HasSuperseded:      v.HasSuperseded,
+		HistoryKept:        v.HistoryKept,
+		HasHistoryKept:     v.HasHistoryKept,
+		HistoryDropped:     v.HistoryDropped,
+		HasHistoryDropped:  v.HasHistoryDropped,
+		ResultFile:         v.ResultFile.Owned(),
+		HasResultFile:      v.HasResultFile,
+		CancelRequested:    v.CancelRequested,
+		HasCancelRequested: v.HasCancelRequested,
+		Restarts:           v.Restarts,
+		HasRestarts:        v.HasRestarts,
 	}
 }
 
@@ -1999,6 +2026,18 @@ func (v *QueueJobRecordView) read(r *codec.Reader) {
 	}
 	if v.HasResultFile {
 		v.ResultFile.read(r)
+	}
+	if r.More() {
+		v.HasCancelRequested = r.Bool(&fieldQueueJobRecord_CancelRequested)
+	}
+	if v.HasCancelRequested {
+		v.CancelRequested = r.Bool(&fieldQueueJobRecord_CancelRequested)
+	}
+	if r.More() {
+		v.HasRestarts = r.Bool(&fieldQueueJobRecord_Restarts)
+	}
+	if v.HasRestarts {
+		v.Restarts = r.U64(&fieldQueueJobRecord_Restarts)
 	}
 }
 
@@ -2551,6 +2590,9 @@ type QueueStep struct {
 	// HasWaitCall and only in the carrier of a list.
 	WaitCall    QueueStepCall
 	HasWaitCall bool
+	// Whether a graceful cancel has ended it; on the wire only with HasCancelled and only in the carrier of a list.
+	Cancelled    bool
+	HasCancelled bool
 }
 
 // Sizes of a QueueStep on the wire, in bytes. The largest is derived from the bounds.
@@ -2626,6 +2668,8 @@ type QueueStepView struct {
 	HasCall      bool
 	WaitCall     QueueStepCallView
 	HasWaitCall  bool
+	Cancelled    bool
+	HasCancelled bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2668,6 +2712,8 @@ func (v *QueueStepView) Owned() QueueStep {
 		HasCall:      v.HasCall,
 		WaitCall:     v.WaitCall.Owned(),
 		HasWaitCall:  v.HasWaitCall,
+		Cancelled:    v.Cancelled,
+		HasCancelled: v.HasCancelled,
 	}
 }
 
@@ -3013,6 +3059,70 @@ func (v *QueueStepJobView) read(r *codec.Reader) {
 	r.Known(&fieldQueueStepJob_State, v.State.Known())
 	v.Result = r.Bytes(&fieldQueueStepJob_Result, bounds.QueueResultBytesMax)
 	v.LastError = r.String(&fieldQueueStepJob_LastError, bounds.QueueReasonBytesMax)
+}
+
+// QueueStepSize is a part of other values. A step whose jobs a reply lists.
+type QueueStepSize struct {
+	// Its name; at most queue_step_name_bytes_max bytes.
+	Name string
+	// How many jobs it has.
+	Jobs uint32
+}
+
+// Sizes of a QueueStepSize on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueStepSizeMinSize = 8
+	QueueStepSizeMaxSize = 136
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueStepSize) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueStepSize)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueStepSize) DecodeValue(value []byte) error {
+	var v QueueStepSizeView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueStepSize) write(w *codec.Writer) {
+	w.String(&fieldQueueStepSize_Name, m.Name, bounds.QueueStepNameBytesMax)
+	w.U32(m.Jobs)
+}
+
+// QueueStepSizeView is a QueueStepSize whose text, bytes and lists alias the value that it was read from.
+type QueueStepSizeView struct {
+	Name []byte
+	Jobs uint32
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueStepSizeView) DecodeValue(value []byte) error {
+	*v = QueueStepSizeView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueStepSize)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueStepSizeView) Owned() QueueStepSize {
+	return QueueStepSize{
+		Name: string(v.Name),
+		Jobs: v.Jobs,
+	}
+}
+
+func (v *QueueStepSizeView) read(r *codec.Reader) {
+	v.Name = r.String(&fieldQueueStepSize_Name, bounds.QueueStepNameBytesMax)
+	v.Jobs = r.U32(&fieldQueueStepSize_Jobs)
 }
 
 // QueueEntryJobControl is a part of other values. The fields of one entry that need job_control.
@@ -4371,12 +4481,15 @@ type QueueStepFlowJournal struct {
 	// HasWaitCall.
 	WaitCall    QueueStepCall
 	HasWaitCall bool
+	// Whether a graceful cancel has ended it; on the wire only with HasCancelled.
+	Cancelled    bool
+	HasCancelled bool
 }
 
 // Sizes of a QueueStepFlowJournal on the wire, in bytes. The largest is derived from the bounds.
 const (
-	QueueStepFlowJournalMinSize = 6
-	QueueStepFlowJournalMaxSize = 290
+	QueueStepFlowJournalMinSize = 7
+	QueueStepFlowJournalMaxSize = 292
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -4406,15 +4519,21 @@ func (m *QueueStepFlowJournal) write(w *codec.Writer) {
 	if m.HasWaitCall {
 		m.WaitCall.write(w)
 	}
+	w.Bool(m.HasCancelled)
+	if m.HasCancelled {
+		w.Bool(m.Cancelled)
+	}
 }
 
 // QueueStepFlowJournalView is a QueueStepFlowJournal whose text, bytes and lists alias the value that it was read from.
 type QueueStepFlowJournalView struct {
-	Index       uint32
-	Call        QueueStepCallView
-	HasCall     bool
-	WaitCall    QueueStepCallView
-	HasWaitCall bool
+	Index        uint32
+	Call         QueueStepCallView
+	HasCall      bool
+	WaitCall     QueueStepCallView
+	HasWaitCall  bool
+	Cancelled    bool
+	HasCancelled bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -4429,11 +4548,13 @@ func (v *QueueStepFlowJournalView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueStepFlowJournalView) Owned() QueueStepFlowJournal {
 	return QueueStepFlowJournal{
-		Index:       v.Index,
-		Call:        v.Call.Owned(),
-		HasCall:     v.HasCall,
-		WaitCall:    v.WaitCall.Owned(),
-		HasWaitCall: v.HasWaitCall,
+		Index:        v.Index,
+		Call:         v.Call.Owned(),
+		HasCall:      v.HasCall,
+		WaitCall:     v.WaitCall.Owned(),
+		HasWaitCall:  v.HasWaitCall,
+		Cancelled:    v.Cancelled,
+		HasCancelled: v.HasCancelled,
 	}
 }
 
@@ -4444,6 +4565,9 @@ func (v *QueueStepFlowJournalView) read(r *codec.Reader) {
 	}
 	if v.HasWaitCall = r.Bool(&fieldQueueStepFlowJournal_WaitCall); v.HasWaitCall {
 		v.WaitCall.read(r)
+	}
+	if v.HasCancelled = r.Bool(&fieldQueueStepFlowJournal_Cancelled); v.HasCancelled {
+		v.Cancelled = r.Bool(&fieldQueueStepFlowJournal_Cancelled)
 	}
 }
 
@@ -7233,7 +7357,7 @@ func (v *QueuePeekReplyView) read(r *codec.Reader) {
 // QueueRemoveRequest asks for queue.remove (message 215). Remove a message that is waiting, or with force one that is
 // reserved.
 //
-// Rules.
+// Rules.
 type QueueRemoveRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -7248,12 +7372,16 @@ type QueueRemoveRequest struct {
 	// HasFreeSlot.
 	FreeSlot    bool
 	HasFreeSlot bool
+	// Let the job's flow clean up, children first, and return once that request is durable. It applies to a job in any
+	// state, and excludes the other options. A second request changes nothing; on the wire only with HasGraceful.
+	Graceful    bool
+	HasGraceful bool
 }
 
 // Sizes of a QueueRemoveRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueRemoveRequestMinSize = 12
-	QueueRemoveRequestMaxSize = 4112
+	QueueRemoveRequestMaxSize = 4114
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -7276,17 +7404,23 @@ func (m *QueueRemoveRequest) DecodeValue(value []byte) error {
 func (m *QueueRemoveRequest) write(w *codec.Writer) {
 	w.Route(&fieldQueueRemoveRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U64(m.MessageID)
-	if m.HasForce || m.HasFreeSlot {
+	if m.HasForce || m.HasFreeSlot || m.HasGraceful {
 		w.Bool(m.HasForce)
 	}
 	if m.HasForce {
 		w.Bool(m.Force)
 	}
-	if m.HasFreeSlot {
+	if m.HasFreeSlot || m.HasGraceful {
 		w.Bool(m.HasFreeSlot)
 	}
 	if m.HasFreeSlot {
 		w.Bool(m.FreeSlot)
+	}
+	if m.HasGraceful {
+		w.Bool(m.HasGraceful)
+	}
+	if m.HasGraceful {
+		w.Bool(m.Graceful)
 	}
 }
 
@@ -7298,6 +7432,8 @@ type QueueRemoveRequestView struct {
 	HasForce    bool
 	FreeSlot    bool
 	HasFreeSlot bool
+	Graceful    bool
+	HasGraceful bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -7318,6 +7454,8 @@ func (v *QueueRemoveRequestView) Owned() QueueRemoveRequest {
 		HasForce:    v.HasForce,
 		FreeSlot:    v.FreeSlot,
 		HasFreeSlot: v.HasFreeSlot,
+		Graceful:    v.Graceful,
+		HasGraceful: v.HasGraceful,
 	}
 }
 
@@ -7336,11 +7474,17 @@ func (v *QueueRemoveRequestView) read(r *codec.Reader) {
 	if v.HasFreeSlot {
 		v.FreeSlot = r.Bool(&fieldQueueRemoveRequest_FreeSlot)
 	}
+	if r.More() {
+		v.HasGraceful = r.Bool(&fieldQueueRemoveRequest_Graceful)
+	}
+	if v.HasGraceful {
+		v.Graceful = r.Bool(&fieldQueueRemoveRequest_Graceful)
+	}
 }
 
 // QueueRemoveReply is the success of queue.remove (message 215).
 //
-// Rules.
+// Rules.
 type QueueRemoveReply struct{}
 
 // Sizes of a QueueRemoveReply on the wire, in bytes. The largest is derived from the bounds.
@@ -9057,7 +9201,7 @@ type QueueGetReply struct {
 // Sizes of a QueueGetReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueGetReplyMinSize = 47
-	QueueGetReplyMaxSize = 28110
+	QueueGetReplyMaxSize = 28121
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -9214,7 +9358,7 @@ type QueueWaitReply struct {
 // Sizes of a QueueWaitReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueWaitReplyMinSize = 47
-	QueueWaitReplyMaxSize = 28110
+	QueueWaitReplyMaxSize = 28121
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -9494,7 +9638,7 @@ type QueueGetUniqueReply struct {
 // Sizes of a QueueGetUniqueReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueGetUniqueReplyMinSize = 47
-	QueueGetUniqueReplyMaxSize = 28110
+	QueueGetUniqueReplyMaxSize = 28121
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -9865,7 +10009,7 @@ func (v *QueueCancelGroupReplyView) read(r *codec.Reader) {
 
 // QueueRescheduleRequest asks for queue.reschedule (message 228). Change when a waiting job becomes ready.
 //
-// Rules.
+// Rules.
 type QueueRescheduleRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -9886,12 +10030,15 @@ type QueueRescheduleRequest struct {
 	// suspended job or a dead letter stays as it is otherwise; on the wire only with HasForgetJournal.
 	ForgetJournal    bool
 	HasForgetJournal bool
+	// For tests. Move the job's clock forward by the time that is skipped; on the wire only with HasAdvanceClock.
+	AdvanceClock    bool
+	HasAdvanceClock bool
 }
 
 // Sizes of a QueueRescheduleRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueRescheduleRequestMinSize = 14
-	QueueRescheduleRequestMaxSize = 4130
+	QueueRescheduleRequestMaxSize = 4132
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -9923,17 +10070,23 @@ func (m *QueueRescheduleRequest) write(w *codec.Writer) {
 	if m.HasRunAt {
 		w.U64(m.RunAt)
 	}
-	if m.HasEndWait || m.HasForgetJournal {
+	if m.HasEndWait || m.HasForgetJournal || m.HasAdvanceClock {
 		w.Bool(m.HasEndWait)
 	}
 	if m.HasEndWait {
 		w.Bool(m.EndWait)
 	}
-	if m.HasForgetJournal {
+	if m.HasForgetJournal || m.HasAdvanceClock {
 		w.Bool(m.HasForgetJournal)
 	}
 	if m.HasForgetJournal {
 		w.Bool(m.ForgetJournal)
+	}
+	if m.HasAdvanceClock {
+		w.Bool(m.HasAdvanceClock)
+	}
+	if m.HasAdvanceClock {
+		w.Bool(m.AdvanceClock)
 	}
 }
 
@@ -9950,6 +10103,8 @@ type QueueRescheduleRequestView struct {
 	HasEndWait       bool
 	ForgetJournal    bool
 	HasForgetJournal bool
+	AdvanceClock     bool
+	HasAdvanceClock  bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -9974,6 +10129,8 @@ func (v *QueueRescheduleRequestView) Owned() QueueRescheduleRequest {
 		HasEndWait:       v.HasEndWait,
 		ForgetJournal:    v.ForgetJournal,
 		HasForgetJournal: v.HasForgetJournal,
+		AdvanceClock:     v.AdvanceClock,
+		HasAdvanceClock:  v.HasAdvanceClock,
 	}
 }
 
@@ -9999,11 +10156,17 @@ func (v *QueueRescheduleRequestView) read(r *codec.Reader) {
 	if v.HasForgetJournal {
 		v.ForgetJournal = r.Bool(&fieldQueueRescheduleRequest_ForgetJournal)
 	}
+	if r.More() {
+		v.HasAdvanceClock = r.Bool(&fieldQueueRescheduleRequest_AdvanceClock)
+	}
+	if v.HasAdvanceClock {
+		v.AdvanceClock = r.Bool(&fieldQueueRescheduleRequest_AdvanceClock)
+	}
 }
 
 // QueueRescheduleReply is the success of queue.reschedule (message 228).
 //
-// Rules.
+// Rules.
 type QueueRescheduleReply struct{}
 
 // Sizes of a QueueRescheduleReply on the wire, in bytes. The largest is derived from the bounds.
@@ -10925,12 +11088,16 @@ type QueueSetStepRequest struct {
 	// For the scope flow. The call's entry in the journal, in case a failover has lost it; on the wire only with HasCall.
 	Call    QueueStepCall
 	HasCall bool
+	// For the scope flow. The generation that its listing has shown, so that a value from before a restart is rejected; on
+	// the wire only with HasGeneration.
+	Generation    uint64
+	HasGeneration bool
 }
 
 // Sizes of a QueueSetStepRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueSetStepRequestMinSize = 20
-	QueueSetStepRequestMaxSize = 20796
+	QueueSetStepRequestMaxSize = 20805
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -10955,30 +11122,38 @@ func (m *QueueSetStepRequest) write(w *codec.Writer) {
 	w.U64(m.MessageID)
 	w.String(&fieldQueueSetStepRequest_Name, m.Name, bounds.QueueStepNameBytesMax)
 	w.Bytes(&fieldQueueSetStepRequest_Value, m.Value, bounds.QueueResultBytesMax)
-	if m.HasValueFile || m.HasCall {
+	if m.HasValueFile || m.HasCall || m.HasGeneration {
 		w.Bool(m.HasValueFile)
 	}
 	if m.HasValueFile {
 		m.ValueFile.write(w)
 	}
-	if m.HasCall {
+	if m.HasCall || m.HasGeneration {
 		w.Bool(m.HasCall)
 	}
 	if m.HasCall {
 		m.Call.write(w)
 	}
+	if m.HasGeneration {
+		w.Bool(m.HasGeneration)
+	}
+	if m.HasGeneration {
+		w.U64(m.Generation)
+	}
 }
 
 // QueueSetStepRequestView is a QueueSetStepRequest whose text, bytes and lists alias the value that it was read from.
 type QueueSetStepRequestView struct {
-	Route        []byte
-	MessageID    uint64
-	Name         []byte
-	Value        []byte
-	ValueFile    QueueValueFileView
-	HasValueFile bool
-	Call         QueueStepCallView
-	HasCall      bool
+	Route         []byte
+	MessageID     uint64
+	Name          []byte
+	Value         []byte
+	ValueFile     QueueValueFileView
+	HasValueFile  bool
+	Call          QueueStepCallView
+	HasCall       bool
+	Generation    uint64
+	HasGeneration bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -10993,14 +11168,16 @@ func (v *QueueSetStepRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueSetStepRequestView) Owned() QueueSetStepRequest {
 	return QueueSetStepRequest{
-		Route:        string(v.Route),
-		MessageID:    v.MessageID,
-		Name:         string(v.Name),
-		Value:        append([]byte(nil), v.Value...),
-		ValueFile:    v.ValueFile.Owned(),
-		HasValueFile: v.HasValueFile,
-		Call:         v.Call.Owned(),
-		HasCall:      v.HasCall,
+		Route:         string(v.Route),
+		MessageID:     v.MessageID,
+		Name:          string(v.Name),
+		Value:         append([]byte(nil), v.Value...),
+		ValueFile:     v.ValueFile.Owned(),
+		HasValueFile:  v.HasValueFile,
+		Call:          v.Call.Owned(),
+		HasCall:       v.HasCall,
+		Generation:    v.Generation,
+		HasGeneration: v.HasGeneration,
 	}
 }
 
@@ -11020,6 +11197,12 @@ func (v *QueueSetStepRequestView) read(r *codec.Reader) {
 	}
 	if v.HasCall {
 		v.Call.read(r)
+	}
+	if r.More() {
+		v.HasGeneration = r.Bool(&fieldQueueSetStepRequest_Generation)
+	}
+	if v.HasGeneration {
+		v.Generation = r.U64(&fieldQueueSetStepRequest_Generation)
 	}
 }
 
@@ -11119,7 +11302,7 @@ func (v *QueueSetStepReplyView) read(r *codec.Reader) {
 // QueueAwaitStepRequest asks for queue.await_step (message 236). Return a step that is done, or else end the
 // reservation and suspend the job until it is.
 //
-// Rules.
+// Rules.
 type QueueAwaitStepRequest struct {
 	// The job's queue; at most route_bytes_max bytes.
 	Route string
@@ -11130,7 +11313,7 @@ type QueueAwaitStepRequest struct {
 	// The name of the step. It is not empty; at most queue_step_name_bytes_max bytes.
 	Name string
 	// How long from now the step times out. Only the first timeout of a step counts; in milliseconds, at most
-	// queue_retry_delay_ms_max, on the wire only with HasTimeout.
+	// queue_flow_wait_ms_max, on the wire only with HasTimeout.
 	Timeout    uint64
 	HasTimeout bool
 	// Other steps of the job. This step is done when one of them is not open, and its value is that step's name; at most
@@ -11144,12 +11327,20 @@ type QueueAwaitStepRequest struct {
 	// For the scope flow. The wait's entry in the journal; on the wire only with HasCall.
 	Call    QueueStepCall
 	HasCall bool
+	// When the step times out, on the job's clock, instead of a timeout. A time in the past means now; on the wire only
+	// with HasUntil.
+	Until    uint64
+	HasUntil bool
+	// For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait; in
+	// milliseconds, at most queue_flow_wait_ms_max, on the wire only with HasStay.
+	Stay    uint64
+	HasStay bool
 }
 
 // Sizes of a QueueAwaitStepRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueAwaitStepRequestMinSize = 25
-	QueueAwaitStepRequestMaxSize = 40407
+	QueueAwaitStepRequestMaxSize = 40425
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -11177,25 +11368,38 @@ func (m *QueueAwaitStepRequest) write(w *codec.Writer) {
 	w.Bool(m.HasTimeout)
 	if m.HasTimeout {
 		w.U64(m.Timeout)
-		w.Range(&fieldQueueAwaitStepRequest_Timeout, m.Timeout, 0, bounds.QueueRetryDelayMsMax)
+		w.Range(&fieldQueueAwaitStepRequest_Timeout, m.Timeout, 0, bounds.QueueFlowWaitMsMax)
 	}
-	if m.HasAny || m.HasResetAttempts || m.HasCall {
+	if m.HasAny || m.HasResetAttempts || m.HasCall || m.HasUntil || m.HasStay {
 		w.Bool(m.HasAny)
 	}
 	if m.HasAny {
 		writeStringList(w, &fieldQueueAwaitStepRequest_Any, codec.ListShape{Most: bounds.QueueAnyStepsMax, MostBytes: bounds.QueueAnyBytesMax, MostElement: bounds.QueueAnyBytesMax}, m.Any)
 	}
-	if m.HasResetAttempts || m.HasCall {
+	if m.HasResetAttempts || m.HasCall || m.HasUntil || m.HasStay {
 		w.Bool(m.HasResetAttempts)
 	}
 	if m.HasResetAttempts {
 		w.Bool(m.ResetAttempts)
 	}
-	if m.HasCall {
+	if m.HasCall || m.HasUntil || m.HasStay {
 		w.Bool(m.HasCall)
 	}
 	if m.HasCall {
 		m.Call.write(w)
+	}
+	if m.HasUntil || m.HasStay {
+		w.Bool(m.HasUntil)
+	}
+	if m.HasUntil {
+		w.U64(m.Until)
+	}
+	if m.HasStay {
+		w.Bool(m.HasStay)
+	}
+	if m.HasStay {
+		w.U64(m.Stay)
+		w.Range(&fieldQueueAwaitStepRequest_Stay, m.Stay, 0, bounds.QueueFlowWaitMsMax)
 	}
 }
 
@@ -11214,6 +11418,10 @@ type QueueAwaitStepRequestView struct {
 	HasResetAttempts bool
 	Call             QueueStepCallView
 	HasCall          bool
+	Until            uint64
+	HasUntil         bool
+	Stay             uint64
+	HasStay          bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -11240,6 +11448,10 @@ func (v *QueueAwaitStepRequestView) Owned() QueueAwaitStepRequest {
 		HasResetAttempts: v.HasResetAttempts,
 		Call:             v.Call.Owned(),
 		HasCall:          v.HasCall,
+		Until:            v.Until,
+		HasUntil:         v.HasUntil,
+		Stay:             v.Stay,
+		HasStay:          v.HasStay,
 	}
 }
 
@@ -11250,7 +11462,7 @@ func (v *QueueAwaitStepRequestView) read(r *codec.Reader) {
 	v.Name = r.String(&fieldQueueAwaitStepRequest_Name, bounds.QueueStepNameBytesMax)
 	if v.HasTimeout = r.Bool(&fieldQueueAwaitStepRequest_Timeout); v.HasTimeout {
 		v.Timeout = r.U64(&fieldQueueAwaitStepRequest_Timeout)
-		r.Range(&fieldQueueAwaitStepRequest_Timeout, v.Timeout, 0, bounds.QueueRetryDelayMsMax)
+		r.Range(&fieldQueueAwaitStepRequest_Timeout, v.Timeout, 0, bounds.QueueFlowWaitMsMax)
 	}
 	if r.More() {
 		v.HasAny = r.Bool(&fieldQueueAwaitStepRequest_Any)
@@ -11270,11 +11482,24 @@ func (v *QueueAwaitStepRequestView) read(r *codec.Reader) {
 	if v.HasCall {
 		v.Call.read(r)
 	}
+	if r.More() {
+		v.HasUntil = r.Bool(&fieldQueueAwaitStepRequest_Until)
+	}
+	if v.HasUntil {
+		v.Until = r.U64(&fieldQueueAwaitStepRequest_Until)
+	}
+	if r.More() {
+		v.HasStay = r.Bool(&fieldQueueAwaitStepRequest_Stay)
+	}
+	if v.HasStay {
+		v.Stay = r.U64(&fieldQueueAwaitStepRequest_Stay)
+		r.Range(&fieldQueueAwaitStepRequest_Stay, v.Stay, 0, bounds.QueueFlowWaitMsMax)
+	}
 }
 
 // QueueAwaitStepReply is the success of queue.await_step (message 236).
 //
-// Rules.
+// Rules.
 type QueueAwaitStepReply struct {
 	// Whether the handler continues.
 	State QueueAwaitState
@@ -11283,12 +11508,16 @@ type QueueAwaitStepReply struct {
 	// A value above queue_result_bytes_max, in place of value; on the wire only with HasValueFile.
 	ValueFile    QueueValueFile
 	HasValueFile bool
+	// Whether the run has stayed through a suspension, so that this reply is a new delivery with the same token; on the
+	// wire only with HasStayed.
+	Stayed    bool
+	HasStayed bool
 }
 
 // Sizes of a QueueAwaitStepReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueAwaitStepReplyMinSize = 6
-	QueueAwaitStepReplyMaxSize = 16415
+	QueueAwaitStepReplyMaxSize = 16417
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -11313,11 +11542,17 @@ func (m *QueueAwaitStepReply) write(w *codec.Writer) {
 	w.U8(uint8(m.State))
 	w.Known(&fieldQueueAwaitStepReply_State, m.State.Known())
 	w.Bytes(&fieldQueueAwaitStepReply_Value, m.Value, bounds.QueueResultBytesMax)
-	if m.HasValueFile {
+	if m.HasValueFile || m.HasStayed {
 		w.Bool(m.HasValueFile)
 	}
 	if m.HasValueFile {
 		m.ValueFile.write(w)
+	}
+	if m.HasStayed {
+		w.Bool(m.HasStayed)
+	}
+	if m.HasStayed {
+		w.Bool(m.Stayed)
 	}
 }
 
@@ -11327,6 +11562,8 @@ type QueueAwaitStepReplyView struct {
 	Value        []byte
 	ValueFile    QueueValueFileView
 	HasValueFile bool
+	Stayed       bool
+	HasStayed    bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -11345,6 +11582,8 @@ func (v *QueueAwaitStepReplyView) Owned() QueueAwaitStepReply {
 		Value:        append([]byte(nil), v.Value...),
 		ValueFile:    v.ValueFile.Owned(),
 		HasValueFile: v.HasValueFile,
+		Stayed:       v.Stayed,
+		HasStayed:    v.HasStayed,
 	}
 }
 
@@ -11359,11 +11598,17 @@ func (v *QueueAwaitStepReplyView) read(r *codec.Reader) {
 	if v.HasValueFile {
 		v.ValueFile.read(r)
 	}
+	if r.More() {
+		v.HasStayed = r.Bool(&fieldQueueAwaitStepReply_Stayed)
+	}
+	if v.HasStayed {
+		v.Stayed = r.Bool(&fieldQueueAwaitStepReply_Stayed)
+	}
 }
 
 // QueueStepsRequest asks for queue.steps (message 237). Read one page of a job's steps.
 //
-// Rules.
+// Rules.
 type QueueStepsRequest struct {
 	// The job's queue; at most route_bytes_max bytes.
 	Route string
@@ -11390,12 +11635,20 @@ type QueueStepsRequest struct {
 	// the wire only with HasCall.
 	Call    QueueStepCall
 	HasCall bool
+	// With name and scope_token. The step's function begins even if a graceful cancel was requested; on the wire only with
+	// HasShield.
+	Shield    bool
+	HasShield bool
+	// For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over; on the
+	// wire only with HasStopping.
+	Stopping    bool
+	HasStopping bool
 }
 
 // Sizes of a QueueStepsRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStepsRequestMinSize = 14
-	QueueStepsRequestMaxSize = 4530
+	QueueStepsRequestMaxSize = 4534
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -11426,29 +11679,41 @@ func (m *QueueStepsRequest) write(w *codec.Writer) {
 	if m.HasAfter {
 		w.String(&fieldQueueStepsRequest_After, m.After, bounds.QueueStepNameBytesMax)
 	}
-	if m.HasFinished || m.HasOmitValues || m.HasScopeToken || m.HasCall {
+	if m.HasFinished || m.HasOmitValues || m.HasScopeToken || m.HasCall || m.HasShield || m.HasStopping {
 		w.Bool(m.HasFinished)
 	}
 	if m.HasFinished {
 		w.Bool(m.Finished)
 	}
-	if m.HasOmitValues || m.HasScopeToken || m.HasCall {
+	if m.HasOmitValues || m.HasScopeToken || m.HasCall || m.HasShield || m.HasStopping {
 		w.Bool(m.HasOmitValues)
 	}
 	if m.HasOmitValues {
 		w.Bool(m.OmitValues)
 	}
-	if m.HasScopeToken || m.HasCall {
+	if m.HasScopeToken || m.HasCall || m.HasShield || m.HasStopping {
 		w.Bool(m.HasScopeToken)
 	}
 	if m.HasScopeToken {
 		w.U64(m.ScopeToken)
 	}
-	if m.HasCall {
+	if m.HasCall || m.HasShield || m.HasStopping {
 		w.Bool(m.HasCall)
 	}
 	if m.HasCall {
 		m.Call.write(w)
+	}
+	if m.HasShield || m.HasStopping {
+		w.Bool(m.HasShield)
+	}
+	if m.HasShield {
+		w.Bool(m.Shield)
+	}
+	if m.HasStopping {
+		w.Bool(m.HasStopping)
+	}
+	if m.HasStopping {
+		w.Bool(m.Stopping)
 	}
 }
 
@@ -11468,6 +11733,10 @@ type QueueStepsRequestView struct {
 	HasScopeToken bool
 	Call          QueueStepCallView
 	HasCall       bool
+	Shield        bool
+	HasShield     bool
+	Stopping      bool
+	HasStopping   bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -11496,6 +11765,10 @@ func (v *QueueStepsRequestView) Owned() QueueStepsRequest {
 		HasScopeToken: v.HasScopeToken,
 		Call:          v.Call.Owned(),
 		HasCall:       v.HasCall,
+		Shield:        v.Shield,
+		HasShield:     v.HasShield,
+		Stopping:      v.Stopping,
+		HasStopping:   v.HasStopping,
 	}
 }
 
@@ -11532,11 +11805,23 @@ func (v *QueueStepsRequestView) read(r *codec.Reader) {
 	if v.HasCall {
 		v.Call.read(r)
 	}
+	if r.More() {
+		v.HasShield = r.Bool(&fieldQueueStepsRequest_Shield)
+	}
+	if v.HasShield {
+		v.Shield = r.Bool(&fieldQueueStepsRequest_Shield)
+	}
+	if r.More() {
+		v.HasStopping = r.Bool(&fieldQueueStepsRequest_Stopping)
+	}
+	if v.HasStopping {
+		v.Stopping = r.Bool(&fieldQueueStepsRequest_Stopping)
+	}
 }
 
 // QueueStepsReply is the success of queue.steps (message 237).
 //
-// Rules.
+// Rules.
 type QueueStepsReply struct {
 	// Where the next page starts, if there is one; at most queue_step_name_bytes_max bytes, on the wire only with HasNext.
 	Next    string
@@ -11547,6 +11832,15 @@ type QueueStepsReply struct {
 	// wire only with HasExtraPatience.
 	ExtraPatience    uint64
 	HasExtraPatience bool
+	// With scope_token. One more than the number of the flow's restarts; on the wire only with HasGeneration.
+	Generation    uint64
+	HasGeneration bool
+	// With name and scope_token. The time on the job's clock; on the wire only with HasClock.
+	Clock    uint64
+	HasClock bool
+	// With stopping. The function must not begin, and the worker releases the job; on the wire only with HasHandOver.
+	HandOver    bool
+	HasHandOver bool
 }
 
 // Sizes of a QueueStepsReply on the wire, in bytes. The largest is derived from the bounds.
@@ -11582,23 +11876,41 @@ func (m *QueueStepsReply) write(w *codec.Writer) {
 		w.String(&fieldQueueStepsReply_Next, m.Next, bounds.QueueStepNameBytesMax)
 	}
 	writeQueueStepList(w, &fieldQueueStepsReply_Steps, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Steps)
-	if carrierStepsFlowScope != 0 || carrierStepsJobHistory != 0 || m.HasExtraPatience || carrierStepsFlowJournal != 0 {
+	if carrierStepsFlowScope != 0 || carrierStepsJobHistory != 0 || m.HasExtraPatience || m.HasGeneration || m.HasClock || m.HasHandOver || carrierStepsFlowJournal != 0 {
 		w.Bool(carrierStepsFlowScope != 0)
 	}
 	if carrierStepsFlowScope != 0 {
 		writeQueueStepFlowScopeList(w, &fieldQueueStepsReply_StepsFlowScope, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Steps, carrierStepsFlowScope)
 	}
-	if carrierStepsJobHistory != 0 || m.HasExtraPatience || carrierStepsFlowJournal != 0 {
+	if carrierStepsJobHistory != 0 || m.HasExtraPatience || m.HasGeneration || m.HasClock || m.HasHandOver || carrierStepsFlowJournal != 0 {
 		w.Bool(carrierStepsJobHistory != 0)
 	}
 	if carrierStepsJobHistory != 0 {
 		writeQueueStepJobHistoryList(w, &fieldQueueStepsReply_StepsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Steps, carrierStepsJobHistory)
 	}
-	if m.HasExtraPatience || carrierStepsFlowJournal != 0 {
+	if m.HasExtraPatience || m.HasGeneration || m.HasClock || m.HasHandOver || carrierStepsFlowJournal != 0 {
 		w.Bool(m.HasExtraPatience)
 	}
 	if m.HasExtraPatience {
 		w.U64(m.ExtraPatience)
+	}
+	if m.HasGeneration || m.HasClock || m.HasHandOver || carrierStepsFlowJournal != 0 {
+		w.Bool(m.HasGeneration)
+	}
+	if m.HasGeneration {
+		w.U64(m.Generation)
+	}
+	if m.HasClock || m.HasHandOver || carrierStepsFlowJournal != 0 {
+		w.Bool(m.HasClock)
+	}
+	if m.HasClock {
+		w.U64(m.Clock)
+	}
+	if m.HasHandOver || carrierStepsFlowJournal != 0 {
+		w.Bool(m.HasHandOver)
+	}
+	if m.HasHandOver {
+		w.Bool(m.HandOver)
 	}
 	if carrierStepsFlowJournal != 0 {
 		w.Bool(carrierStepsFlowJournal != 0)
@@ -11615,6 +11927,12 @@ type QueueStepsReplyView struct {
 	Steps            QueueStepList
 	ExtraPatience    uint64
 	HasExtraPatience bool
+	Generation       uint64
+	HasGeneration    bool
+	Clock            uint64
+	HasClock         bool
+	HandOver         bool
+	HasHandOver      bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -11634,6 +11952,12 @@ func (v *QueueStepsReplyView) Owned() QueueStepsReply {
 		Steps:            v.Steps.Owned(),
 		ExtraPatience:    v.ExtraPatience,
 		HasExtraPatience: v.HasExtraPatience,
+		Generation:       v.Generation,
+		HasGeneration:    v.HasGeneration,
+		Clock:            v.Clock,
+		HasClock:         v.HasClock,
+		HandOver:         v.HandOver,
+		HasHandOver:      v.HasHandOver,
 	}
 }
 
@@ -11662,6 +11986,24 @@ func (v *QueueStepsReplyView) read(r *codec.Reader) {
 	}
 	if v.HasExtraPatience {
 		v.ExtraPatience = r.U64(&fieldQueueStepsReply_ExtraPatience)
+	}
+	if r.More() {
+		v.HasGeneration = r.Bool(&fieldQueueStepsReply_Generation)
+	}
+	if v.HasGeneration {
+		v.Generation = r.U64(&fieldQueueStepsReply_Generation)
+	}
+	if r.More() {
+		v.HasClock = r.Bool(&fieldQueueStepsReply_Clock)
+	}
+	if v.HasClock {
+		v.Clock = r.U64(&fieldQueueStepsReply_Clock)
+	}
+	if r.More() {
+		v.HasHandOver = r.Bool(&fieldQueueStepsReply_HandOver)
+	}
+	if v.HasHandOver {
+		v.HandOver = r.Bool(&fieldQueueStepsReply_HandOver)
 	}
 	if r.More() && r.Bool(&fieldQueueStepsReply_StepsFlowJournal) {
 		start := r.Offset()
@@ -11973,7 +12315,7 @@ func (*QueueClosingReplyView) read(r *codec.Reader) {
 // QueueFailStepRequest asks for queue.fail_step (message 260). Store the failure of a step's function as its result,
 // unless it has one.
 //
-// Rules: Q-160.
+// Rules.
 type QueueFailStepRequest struct {
 	// The job's queue; at most route_bytes_max bytes.
 	Route string
@@ -12000,12 +12342,16 @@ type QueueFailStepRequest struct {
 	// For the scope flow. The call's entry in the journal, in case a failover has lost it; on the wire only with HasCall.
 	Call    QueueStepCall
 	HasCall bool
+	// The failure is the job's graceful cancel. The steps that begin afterwards are its clean-up; on the wire only with
+	// HasCancelled.
+	Cancelled    bool
+	HasCancelled bool
 }
 
 // Sizes of a QueueFailStepRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueFailStepRequestMinSize = 44
-	QueueFailStepRequestMaxSize = 14921
+	QueueFailStepRequestMaxSize = 14923
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -12035,41 +12381,49 @@ func (m *QueueFailStepRequest) write(w *codec.Writer) {
 	if m.HasFollows {
 		w.String(&fieldQueueFailStepRequest_Follows, m.Follows, bounds.QueueStepNameBytesMax)
 	}
-	if m.HasCauses || m.HasTrace || m.HasCall {
+	if m.HasCauses || m.HasTrace || m.HasCall || m.HasCancelled {
 		w.Bool(m.HasCauses)
 	}
 	if m.HasCauses {
 		w.String(&fieldQueueFailStepRequest_Causes, m.Causes, bounds.QueueReasonBytesMax)
 	}
-	if m.HasTrace || m.HasCall {
+	if m.HasTrace || m.HasCall || m.HasCancelled {
 		w.Bool(m.HasTrace)
 	}
 	if m.HasTrace {
 		w.String(&fieldQueueFailStepRequest_Trace, m.Trace, bounds.QueueTraceBytesMax)
 	}
-	if m.HasCall {
+	if m.HasCall || m.HasCancelled {
 		w.Bool(m.HasCall)
 	}
 	if m.HasCall {
 		m.Call.write(w)
 	}
+	if m.HasCancelled {
+		w.Bool(m.HasCancelled)
+	}
+	if m.HasCancelled {
+		w.Bool(m.Cancelled)
+	}
 }
 
 // QueueFailStepRequestView is a QueueFailStepRequest whose text, bytes and lists alias the value that it was read from.
 type QueueFailStepRequestView struct {
-	Route      []byte
-	MessageID  uint64
-	Token      uint64
-	Name       []byte
-	Failure    QueueStepFailureView
-	Follows    []byte
-	HasFollows bool
-	Causes     []byte
-	HasCauses  bool
-	Trace      []byte
-	HasTrace   bool
-	Call       QueueStepCallView
-	HasCall    bool
+	Route        []byte
+	MessageID    uint64
+	Token        uint64
+	Name         []byte
+	Failure      QueueStepFailureView
+	Follows      []byte
+	HasFollows   bool
+	Causes       []byte
+	HasCauses    bool
+	Trace        []byte
+	HasTrace     bool
+	Call         QueueStepCallView
+	HasCall      bool
+	Cancelled    bool
+	HasCancelled bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -12084,19 +12438,21 @@ func (v *QueueFailStepRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueFailStepRequestView) Owned() QueueFailStepRequest {
 	return QueueFailStepRequest{
-		Route:      string(v.Route),
-		MessageID:  v.MessageID,
-		Token:      v.Token,
-		Name:       string(v.Name),
-		Failure:    v.Failure.Owned(),
-		Follows:    string(v.Follows),
-		HasFollows: v.HasFollows,
-		Causes:     string(v.Causes),
-		HasCauses:  v.HasCauses,
-		Trace:      string(v.Trace),
-		HasTrace:   v.HasTrace,
-		Call:       v.Call.Owned(),
-		HasCall:    v.HasCall,
+		Route:        string(v.Route),
+		MessageID:    v.MessageID,
+		Token:        v.Token,
+		Name:         string(v.Name),
+		Failure:      v.Failure.Owned(),
+		Follows:      string(v.Follows),
+		HasFollows:   v.HasFollows,
+		Causes:       string(v.Causes),
+		HasCauses:    v.HasCauses,
+		Trace:        string(v.Trace),
+		HasTrace:     v.HasTrace,
+		Call:         v.Call.Owned(),
+		HasCall:      v.HasCall,
+		Cancelled:    v.Cancelled,
+		HasCancelled: v.HasCancelled,
 	}
 }
 
@@ -12127,11 +12483,17 @@ func (v *QueueFailStepRequestView) read(r *codec.Reader) {
 	if v.HasCall {
 		v.Call.read(r)
 	}
+	if r.More() {
+		v.HasCancelled = r.Bool(&fieldQueueFailStepRequest_Cancelled)
+	}
+	if v.HasCancelled {
+		v.Cancelled = r.Bool(&fieldQueueFailStepRequest_Cancelled)
+	}
 }
 
 // QueueFailStepReply is the success of queue.fail_step (message 260).
 //
-// Rules: Q-160.
+// Rules.
 type QueueFailStepReply struct {
 	// Whether the step has this failure. Otherwise it has another result, and the handler must not act on this one.
 	Stored bool
@@ -12193,7 +12555,7 @@ func (v *QueueFailStepReplyView) read(r *codec.Reader) {
 
 // QueueSignalRequest asks for queue.signal (message 261). Give a value to a job's next wait with a name.
 //
-// Rules: Q-161.
+// Rules.
 type QueueSignalRequest struct {
 	// The job's queue; at most route_bytes_max bytes.
 	Route string
@@ -12210,12 +12572,16 @@ type QueueSignalRequest struct {
 	// A value above queue_result_bytes_max, in place of value; on the wire only with HasValueFile.
 	ValueFile    QueueValueFile
 	HasValueFile bool
+	// The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with
+	// queue.wait_ended if that wait has timed out, was cancelled or has another signal; on the wire only with HasExact.
+	Exact    bool
+	HasExact bool
 }
 
 // Sizes of a QueueSignalRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueSignalRequestMinSize = 21
-	QueueSignalRequestMaxSize = 20786
+	QueueSignalRequestMaxSize = 20788
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -12244,11 +12610,17 @@ func (m *QueueSignalRequest) write(w *codec.Writer) {
 	if m.HasKey {
 		w.String(&fieldQueueSignalRequest_Key, m.Key, bounds.QueueKeyBytesMax)
 	}
-	if m.HasValueFile {
+	if m.HasValueFile || m.HasExact {
 		w.Bool(m.HasValueFile)
 	}
 	if m.HasValueFile {
 		m.ValueFile.write(w)
+	}
+	if m.HasExact {
+		w.Bool(m.HasExact)
+	}
+	if m.HasExact {
+		w.Bool(m.Exact)
 	}
 }
 
@@ -12262,6 +12634,8 @@ type QueueSignalRequestView struct {
 	HasKey       bool
 	ValueFile    QueueValueFileView
 	HasValueFile bool
+	Exact        bool
+	HasExact     bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -12284,6 +12658,8 @@ func (v *QueueSignalRequestView) Owned() QueueSignalRequest {
 		HasKey:       v.HasKey,
 		ValueFile:    v.ValueFile.Owned(),
 		HasValueFile: v.HasValueFile,
+		Exact:        v.Exact,
+		HasExact:     v.HasExact,
 	}
 }
 
@@ -12301,11 +12677,17 @@ func (v *QueueSignalRequestView) read(r *codec.Reader) {
 	if v.HasValueFile {
 		v.ValueFile.read(r)
 	}
+	if r.More() {
+		v.HasExact = r.Bool(&fieldQueueSignalRequest_Exact)
+	}
+	if v.HasExact {
+		v.Exact = r.Bool(&fieldQueueSignalRequest_Exact)
+	}
 }
 
 // QueueSignalReply is the success of queue.signal (message 261).
 //
-// Rules: Q-161.
+// Rules.
 type QueueSignalReply struct {
 	// The step that has the signal, such as paid or paid#2; at most queue_step_name_bytes_max bytes.
 	Step string
@@ -13038,6 +13420,311 @@ func (v *QueueRerunReplyView) read(r *codec.Reader) {
 	v.Duplicate = r.Bool(&fieldQueueRerunReply_Duplicate)
 }
 
+// QueueRestartRequest asks for queue.restart (message 267). End a reservation, and let the job's flow begin again with
+// a new body and without its steps.
+//
+// Rules.
+type QueueRestartRequest struct {
+	// The job's queue; at most route_bytes_max bytes.
+	Route string
+	// The ID of the job.
+	MessageID uint64
+	// The reservation.
+	Token uint64
+	// The job's new body; at most record_value_max bytes.
+	Body []byte
+	// The generation that a listing of the steps has shown. With it, the request is safe to resend; on the wire only with
+	// HasGeneration.
+	Generation    uint64
+	HasGeneration bool
+}
+
+// Sizes of a QueueRestartRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueRestartRequestMinSize = 25
+	QueueRestartRequestMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueRestartRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueRestartRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueRestartRequest) DecodeValue(value []byte) error {
+	var v QueueRestartRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueRestartRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueRestartRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.U64(m.MessageID)
+	w.U64(m.Token)
+	w.Bytes(&fieldQueueRestartRequest_Body, m.Body, bounds.RecordValueMax)
+	w.Bool(m.HasGeneration)
+	if m.HasGeneration {
+		w.U64(m.Generation)
+	}
+}
+
+// QueueRestartRequestView is a QueueRestartRequest whose text, bytes and lists alias the value that it was read from.
+type QueueRestartRequestView struct {
+	Route         []byte
+	MessageID     uint64
+	Token         uint64
+	Body          []byte
+	Generation    uint64
+	HasGeneration bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueRestartRequestView) DecodeValue(value []byte) error {
+	*v = QueueRestartRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueRestartRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueRestartRequestView) Owned() QueueRestartRequest {
+	return QueueRestartRequest{
+		Route:         string(v.Route),
+		MessageID:     v.MessageID,
+		Token:         v.Token,
+		Body:          append([]byte(nil), v.Body...),
+		Generation:    v.Generation,
+		HasGeneration: v.HasGeneration,
+	}
+}
+
+func (v *QueueRestartRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueRestartRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueRestartRequest_MessageID)
+	v.Token = r.U64(&fieldQueueRestartRequest_Token)
+	v.Body = r.Bytes(&fieldQueueRestartRequest_Body, bounds.RecordValueMax)
+	if v.HasGeneration = r.Bool(&fieldQueueRestartRequest_Generation); v.HasGeneration {
+		v.Generation = r.U64(&fieldQueueRestartRequest_Generation)
+	}
+}
+
+// QueueRestartReply is the success of queue.restart (message 267).
+//
+// Rules.
+type QueueRestartReply struct{}
+
+// Sizes of a QueueRestartReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueRestartReplyMinSize = 1
+	QueueRestartReplyMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueRestartReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueRestartReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueRestartReply) DecodeValue(value []byte) error {
+	var v QueueRestartReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*QueueRestartReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+}
+
+// QueueRestartReplyView is a QueueRestartReply whose text, bytes and lists alias the value that it was read from.
+type QueueRestartReplyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueRestartReplyView) DecodeValue(value []byte) error {
+	*v = QueueRestartReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueRestartReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueRestartReplyView) Owned() QueueRestartReply {
+	return QueueRestartReply{}
+}
+
+func (*QueueRestartReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueRestartReply, uint64(r.U8(&statusQueueRestartReply)), statusSuccess)
+}
+
+// QueueStepResultsRequest asks for queue.step_results (message 268). Read the jobs of a closed step and of those after
+// it, so that a replay need not ask for each.
+//
+// Rules: Q-252.
+type QueueStepResultsRequest struct {
+	// The job's queue; at most route_bytes_max bytes.
+	Route string
+	// The ID of the job.
+	MessageID uint64
+	// The name of the first step. It is not empty; at most queue_step_name_bytes_max bytes.
+	Name string
+}
+
+// Sizes of a QueueStepResultsRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueStepResultsRequestMinSize = 16
+	QueueStepResultsRequestMaxSize = 4240
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueStepResultsRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueStepResultsRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueStepResultsRequest) DecodeValue(value []byte) error {
+	var v QueueStepResultsRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueStepResultsRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueStepResultsRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.U64(m.MessageID)
+	w.String(&fieldQueueStepResultsRequest_Name, m.Name, bounds.QueueStepNameBytesMax)
+}
+
+// QueueStepResultsRequestView is a QueueStepResultsRequest whose text, bytes and lists alias the value that it was read
+// from.
+type QueueStepResultsRequestView struct {
+	Route     []byte
+	MessageID uint64
+	Name      []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueStepResultsRequestView) DecodeValue(value []byte) error {
+	*v = QueueStepResultsRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueStepResultsRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueStepResultsRequestView) Owned() QueueStepResultsRequest {
+	return QueueStepResultsRequest{
+		Route:     string(v.Route),
+		MessageID: v.MessageID,
+		Name:      string(v.Name),
+	}
+}
+
+func (v *QueueStepResultsRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueStepResultsRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueStepResultsRequest_MessageID)
+	v.Name = r.String(&fieldQueueStepResultsRequest_Name, bounds.QueueStepNameBytesMax)
+}
+
+// QueueStepResultsReply is the success of queue.step_results (message 268).
+//
+// Rules: Q-252.
+type QueueStepResultsReply struct {
+	// The steps whose jobs all fit the reply. The named one may be missing; at most queue_batch_max items, at most
+	// queue_any_bytes_max bytes.
+	Steps []QueueStepSize
+	// Their jobs, one step after another; at most queue_batch_max items, at most reply_value_max bytes.
+	Jobs []QueueStepJob
+}
+
+// Sizes of a QueueStepResultsReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueStepResultsReplyMinSize = 9
+	QueueStepResultsReplyMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueStepResultsReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueStepResultsReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueStepResultsReply) DecodeValue(value []byte) error {
+	var v QueueStepResultsReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueStepResultsReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	carrierJobsJobHistory := countQueueStepJobJobHistory(m.Jobs)
+	writeQueueStepSizeList(w, &fieldQueueStepResultsReply_Steps, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.QueueAnyBytesMax}, m.Steps)
+	writeQueueStepJobList(w, &fieldQueueStepResultsReply_Jobs, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Jobs)
+	if carrierJobsJobHistory != 0 {
+		w.Bool(carrierJobsJobHistory != 0)
+	}
+	if carrierJobsJobHistory != 0 {
+		writeQueueStepJobJobHistoryList(w, &fieldQueueStepResultsReply_JobsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Jobs, carrierJobsJobHistory)
+	}
+}
+
+// QueueStepResultsReplyView is a QueueStepResultsReply whose text, bytes and lists alias the value that it was read
+// from.
+type QueueStepResultsReplyView struct {
+	Steps QueueStepSizeList
+	Jobs  QueueStepJobList
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueStepResultsReplyView) DecodeValue(value []byte) error {
+	*v = QueueStepResultsReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueStepResultsReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueStepResultsReplyView) Owned() QueueStepResultsReply {
+	return QueueStepResultsReply{
+		Steps: v.Steps.Owned(),
+		Jobs:  v.Jobs.Owned(),
+	}
+}
+
+func (v *QueueStepResultsReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueStepResultsReply, uint64(r.U8(&statusQueueStepResultsReply)), statusSuccess)
+	v.Steps.read(r, &fieldQueueStepResultsReply_Steps, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.QueueAnyBytesMax})
+	v.Jobs.read(r, &fieldQueueStepResultsReply_Jobs, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+	if r.More() && r.Bool(&fieldQueueStepResultsReply_JobsJobHistory) {
+		start := r.Offset()
+		var carrier QueueStepJobJobHistoryList
+		carrier.read(r, &fieldQueueStepResultsReply_JobsJobHistory, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+		v.Jobs.laterJobHistory = carrier.list
+		r.Carrier(&fieldQueueStepResultsReply_JobsJobHistory, start, v.Jobs.fitsJobHistory())
+	}
+}
+
 // QueueNotify is the value of queue.notify (message 209). A message has become ready.
 //
 // Sent by the broker.
@@ -13140,19 +13827,23 @@ func AppendQueueNotifyEncoded(dst []byte, subscriptionID uint64, encodedConcrete
 //
 // Sent by the broker.
 //
-// Rules: Q-79.
+// Rules.
 type QueueRecall struct {
 	// Their IDs; at most queue_batch_max items.
 	MessageIds []uint64
 	// They are only paused: release those that have not started, and let the others run; on the wire only with HasPaused.
 	Paused    bool
 	HasPaused bool
+	// They have a graceful cancel: release those that have not started, and cancel the running steps of the others; on the
+	// wire only with HasGraceful.
+	Graceful    bool
+	HasGraceful bool
 }
 
 // Sizes of a QueueRecall on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueRecallMinSize = 4
-	QueueRecallMaxSize = 8198
+	QueueRecallMaxSize = 8200
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -13174,19 +13865,27 @@ func (m *QueueRecall) DecodeValue(value []byte) error {
 
 func (m *QueueRecall) write(w *codec.Writer) {
 	writeU64List(w, &fieldQueueRecall_MessageIds, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue}, m.MessageIds)
-	if m.HasPaused {
+	if m.HasPaused || m.HasGraceful {
 		w.Bool(m.HasPaused)
 	}
 	if m.HasPaused {
 		w.Bool(m.Paused)
 	}
+	if m.HasGraceful {
+		w.Bool(m.HasGraceful)
+	}
+	if m.HasGraceful {
+		w.Bool(m.Graceful)
+	}
 }
 
 // QueueRecallView is a QueueRecall whose text, bytes and lists alias the value that it was read from.
 type QueueRecallView struct {
-	MessageIds U64List
-	Paused     bool
-	HasPaused  bool
+	MessageIds  U64List
+	Paused      bool
+	HasPaused   bool
+	Graceful    bool
+	HasGraceful bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -13201,9 +13900,11 @@ func (v *QueueRecallView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueRecallView) Owned() QueueRecall {
 	return QueueRecall{
-		MessageIds: v.MessageIds.Owned(),
-		Paused:     v.Paused,
-		HasPaused:  v.HasPaused,
+		MessageIds:  v.MessageIds.Owned(),
+		Paused:      v.Paused,
+		HasPaused:   v.HasPaused,
+		Graceful:    v.Graceful,
+		HasGraceful: v.HasGraceful,
 	}
 }
 
@@ -13214,6 +13915,12 @@ func (v *QueueRecallView) read(r *codec.Reader) {
 	}
 	if v.HasPaused {
 		v.Paused = r.Bool(&fieldQueueRecall_Paused)
+	}
+	if r.More() {
+		v.HasGraceful = r.Bool(&fieldQueueRecall_Graceful)
+	}
+	if v.HasGraceful {
+		v.Graceful = r.Bool(&fieldQueueRecall_Graceful)
 	}
 }
 
@@ -13263,12 +13970,21 @@ type QueueStoredJob struct {
 	// How many of its runs in a row have diverged from its flow's journal; on the wire only with HasDivergences.
 	Divergences    uint32
 	HasDivergences bool
+	// Whether a graceful cancel was requested; on the wire only with HasCancelRequested.
+	CancelRequested    bool
+	HasCancelRequested bool
+	// How often its flow has restarted; on the wire only with HasRestarts.
+	Restarts    uint64
+	HasRestarts bool
+	// By how many milliseconds its clock is ahead of the broker's; on the wire only with HasSkipped.
+	Skipped    uint64
+	HasSkipped bool
 }
 
 // Sizes of a QueueStoredJob on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueStoredJobMinSize = 0
-	QueueStoredJobMaxSize = 4159
+	QueueStoredJobMaxSize = 4179
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -13289,83 +14005,101 @@ func (m *QueueStoredJob) DecodeValue(value []byte) error {
 }
 
 func (m *QueueStoredJob) write(w *codec.Writer) {
-	if m.HasPlaceAt || m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
+	if m.HasPlaceAt || m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasPlaceAt)
 	}
 	if m.HasPlaceAt {
 		w.U64(m.PlaceAt)
 	}
-	if m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
+	if m.HasPlaceID || m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasPlaceID)
 	}
 	if m.HasPlaceID {
 		w.U64(m.PlaceID)
 	}
-	if m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
+	if m.HasFromSchedule || m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasFromSchedule)
 	}
 	if m.HasFromSchedule {
 		w.U64(m.FromSchedule)
 	}
-	if m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
+	if m.HasReplaced || m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasReplaced)
 	}
 	if m.HasReplaced {
 		w.Bool(m.Replaced)
 	}
-	if m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
+	if m.HasChosenTime || m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasChosenTime)
 	}
 	if m.HasChosenTime {
 		w.Bool(m.ChosenTime)
 	}
-	if m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
+	if m.HasSuperseded || m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasSuperseded)
 	}
 	if m.HasSuperseded {
 		w.Bool(m.Superseded)
 	}
-	if m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
+	if m.HasCompletedGroup || m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasCompletedGroup)
 	}
 	if m.HasCompletedGroup {
 		w.String(&fieldQueueStoredJob_CompletedGroup, m.CompletedGroup, bounds.QueueGroupBytesMax)
 	}
-	if m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
+	if m.HasSupersedesOlder || m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasSupersedesOlder)
 	}
 	if m.HasSupersedesOlder {
 		w.Bool(m.SupersedesOlder)
 	}
-	if m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
+	if m.HasFailures || m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasFailures)
 	}
 	if m.HasFailures {
 		w.U32(m.Failures)
 	}
-	if m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
+	if m.HasCorrectionID || m.HasCorrected || m.HasEndsDescendants || m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasCorrectionID)
 	}
 	if m.HasCorrectionID {
 		w.U64(m.CorrectionID)
 	}
-	if m.HasCorrected || m.HasEndsDescendants || m.HasDivergences {
+	if m.HasCorrected || m.HasEndsDescendants || m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasCorrected)
 	}
 	if m.HasCorrected {
 		w.Bool(m.Corrected)
 	}
-	if m.HasEndsDescendants || m.HasDivergences {
+	if m.HasEndsDescendants || m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasEndsDescendants)
 	}
 	if m.HasEndsDescendants {
 		w.Bool(m.EndsDescendants)
 	}
-	if m.HasDivergences {
+	if m.HasDivergences || m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
 		w.Bool(m.HasDivergences)
 	}
 	if m.HasDivergences {
 		w.U32(m.Divergences)
+	}
+	if m.HasCancelRequested || m.HasRestarts || m.HasSkipped {
+		w.Bool(m.HasCancelRequested)
+	}
+	if m.HasCancelRequested {
+		w.Bool(m.CancelRequested)
+	}
+	if m.HasRestarts || m.HasSkipped {
+		w.Bool(m.HasRestarts)
+	}
+	if m.HasRestarts {
+		w.U64(m.Restarts)
+	}
+	if m.HasSkipped {
+		w.Bool(m.HasSkipped)
+	}
+	if m.HasSkipped {
+		w.U64(m.Skipped)
 	}
 }
 
@@ -13397,6 +14131,12 @@ type QueueStoredJobView struct {
 	HasEndsDescendants bool
 	Divergences        uint32
 	HasDivergences     bool
+	CancelRequested    bool
+	HasCancelRequested bool
+	Restarts           uint64
+	HasRestarts        bool
+	Skipped            uint64
+	HasSkipped         bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -13437,6 +14177,12 @@ func (v *QueueStoredJobView) Owned() QueueStoredJob {
 		HasEndsDescendants: v.HasEndsDescendants,
 		Divergences:        v.Divergences,
 		HasDivergences:     v.HasDivergences,
+		CancelRequested:    v.CancelRequested,
+		HasCancelRequested: v.HasCancelRequested,
+		Restarts:           v.Restarts,
+		HasRestarts:        v.HasRestarts,
+		Skipped:            v.Skipped,
+		HasSkipped:         v.HasSkipped,
 	}
 }
 
@@ -13519,6 +14265,24 @@ func (v *QueueStoredJobView) read(r *codec.Reader) {
 	if v.HasDivergences {
 		v.Divergences = r.U32(&fieldQueueStoredJob_Divergences)
 	}
+	if r.More() {
+		v.HasCancelRequested = r.Bool(&fieldQueueStoredJob_CancelRequested)
+	}
+	if v.HasCancelRequested {
+		v.CancelRequested = r.Bool(&fieldQueueStoredJob_CancelRequested)
+	}
+	if r.More() {
+		v.HasRestarts = r.Bool(&fieldQueueStoredJob_Restarts)
+	}
+	if v.HasRestarts {
+		v.Restarts = r.U64(&fieldQueueStoredJob_Restarts)
+	}
+	if r.More() {
+		v.HasSkipped = r.Bool(&fieldQueueStoredJob_Skipped)
+	}
+	if v.HasSkipped {
+		v.Skipped = r.U64(&fieldQueueStoredJob_Skipped)
+	}
 }
 
 // Needs returns the capabilities of the present fields. It is 0 if a row need not have this part.
@@ -13560,6 +14324,15 @@ func (m *QueueStoredJob) Needs() (needs Capabilities) {
 		needs |= CapJobStates
 	}
 	if m.HasDivergences {
+		needs |= CapFlowJournal
+	}
+	if m.HasCancelRequested {
+		needs |= CapFlowJournal
+	}
+	if m.HasRestarts {
+		needs |= CapFlowJournal
+	}
+	if m.HasSkipped {
 		needs |= CapFlowJournal
 	}
 	return needs
@@ -15447,7 +16220,7 @@ func countQueueStepFlowJournal(items []QueueStep) (count int) {
 	for i := range items {
 		var carried bool
 		from := &items[i]
-		carried = from.HasCall || from.HasWaitCall
+		carried = from.HasCall || from.HasWaitCall || from.HasCancelled
 		if carried {
 			count++
 		}
@@ -15465,7 +16238,8 @@ func writeQueueStepFlowJournalList(w *codec.Writer, f *codec.Field, shape codec.
 		from := &items[i]
 		element.Call, element.HasCall = from.Call, from.HasCall
 		element.WaitCall, element.HasWaitCall = from.WaitCall, from.HasWaitCall
-		if element.HasCall || element.HasWaitCall {
+		element.Cancelled, element.HasCancelled = from.Cancelled, from.HasCancelled
+		if element.HasCall || element.HasWaitCall || element.HasCancelled {
 			w.ListItem(shape)
 			element.write(w)
 		}
@@ -15479,6 +16253,7 @@ func (v *QueueStepView) mergeFlowJournal(r *codec.Reader) bool {
 	item.read(r)
 	v.Call, v.HasCall = item.Call, item.HasCall
 	v.WaitCall, v.HasWaitCall = item.WaitCall, item.HasWaitCall
+	v.Cancelled, v.HasCancelled = item.Cancelled, item.HasCancelled
 	return true
 }
 
@@ -15611,6 +16386,63 @@ func (l *QueueStepJobList) fitsJobHistory() bool {
 }
 
 func writeQueueStepJobList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueStepJob) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueStepSizeList is a list inside a received value. It was checked when it was read.
+type QueueStepSizeList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueStepSizeList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueStepSizeList) All() iter.Seq[QueueStepSizeView] {
+	return func(yield func(QueueStepSizeView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueStepSizeView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueStepSizeList) Owned() []QueueStepSize {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueStepSize, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueStepSizeList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueStepSizeMinSize, shape)
+	for walk.Next(r) {
+		var item QueueStepSizeView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueStepSizeList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueStepSize) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return

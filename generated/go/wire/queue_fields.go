@@ -125,30 +125,32 @@ var (
 
 // Fields of QueueJobRecord as errors name them.
 var (
-	valueQueueJobRecord                = codec.Field{Name: "queue.job_record"}
-	fieldQueueJobRecord_ID             = codec.Field{Name: "queue.job_record.id"}
-	fieldQueueJobRecord_State          = codec.Field{Name: "queue.job_record.state"}
-	fieldQueueJobRecord_Attempts       = codec.Field{Name: "queue.job_record.attempts"}
-	fieldQueueJobRecord_MaxAttempts    = codec.Field{Name: "queue.job_record.max_attempts"}
-	fieldQueueJobRecord_Priority       = codec.Field{Name: "queue.job_record.priority"}
-	fieldQueueJobRecord_Group          = codec.Field{Name: "queue.job_record.group", Bound: "queue_group_bytes_max"}
-	fieldQueueJobRecord_Unique         = codec.Field{Name: "queue.job_record.unique", Bound: "queue_unique_bytes_max"}
-	fieldQueueJobRecord_SentAt         = codec.Field{Name: "queue.job_record.sent_at"}
-	fieldQueueJobRecord_ReadyAt        = codec.Field{Name: "queue.job_record.ready_at"}
-	fieldQueueJobRecord_ExpiresAt      = codec.Field{Name: "queue.job_record.expires_at"}
-	fieldQueueJobRecord_FinishedAt     = codec.Field{Name: "queue.job_record.finished_at"}
-	fieldQueueJobRecord_LastError      = codec.Field{Name: "queue.job_record.last_error", Bound: "queue_reason_bytes_max"}
-	fieldQueueJobRecord_Progress       = codec.Field{Name: "queue.job_record.progress", Bound: "queue_progress_bytes_max"}
-	fieldQueueJobRecord_Result         = codec.Field{Name: "queue.job_record.result", Bound: "queue_result_bytes_max"}
-	fieldQueueJobRecord_ResultDropped  = codec.Field{Name: "queue.job_record.result_dropped"}
-	fieldQueueJobRecord_Parent         = codec.Field{Name: "queue.job_record.parent"}
-	fieldQueueJobRecord_Depth          = codec.Field{Name: "queue.job_record.depth"}
-	fieldQueueJobRecord_AwaitedStep    = codec.Field{Name: "queue.job_record.awaited_step", Bound: "queue_step_name_bytes_max"}
-	fieldQueueJobRecord_Waits          = codec.Field{Name: "queue.job_record.waits", Bound: "queue_wait_causes_max", BytesBound: "queue_waits_bytes_max"}
-	fieldQueueJobRecord_Superseded     = codec.Field{Name: "queue.job_record.superseded"}
-	fieldQueueJobRecord_HistoryKept    = codec.Field{Name: "queue.job_record.history_kept"}
-	fieldQueueJobRecord_HistoryDropped = codec.Field{Name: "queue.job_record.history_dropped"}
-	fieldQueueJobRecord_ResultFile     = codec.Field{Name: "queue.job_record.result_file"}
+	valueQueueJobRecord                 = codec.Field{Name: "queue.job_record"}
+	fieldQueueJobRecord_ID              = codec.Field{Name: "queue.job_record.id"}
+	fieldQueueJobRecord_State           = codec.Field{Name: "queue.job_record.state"}
+	fieldQueueJobRecord_Attempts        = codec.Field{Name: "queue.job_record.attempts"}
+	fieldQueueJobRecord_MaxAttempts     = codec.Field{Name: "queue.job_record.max_attempts"}
+	fieldQueueJobRecord_Priority        = codec.Field{Name: "queue.job_record.priority"}
+	fieldQueueJobRecord_Group           = codec.Field{Name: "queue.job_record.group", Bound: "queue_group_bytes_max"}
+	fieldQueueJobRecord_Unique          = codec.Field{Name: "queue.job_record.unique", Bound: "queue_unique_bytes_max"}
+	fieldQueueJobRecord_SentAt          = codec.Field{Name: "queue.job_record.sent_at"}
+	fieldQueueJobRecord_ReadyAt         = codec.Field{Name: "queue.job_record.ready_at"}
+	fieldQueueJobRecord_ExpiresAt       = codec.Field{Name: "queue.job_record.expires_at"}
+	fieldQueueJobRecord_FinishedAt      = codec.Field{Name: "queue.job_record.finished_at"}
+	fieldQueueJobRecord_LastError       = codec.Field{Name: "queue.job_record.last_error", Bound: "queue_reason_bytes_max"}
+	fieldQueueJobRecord_Progress        = codec.Field{Name: "queue.job_record.progress", Bound: "queue_progress_bytes_max"}
+	fieldQueueJobRecord_Result          = codec.Field{Name: "queue.job_record.result", Bound: "queue_result_bytes_max"}
+	fieldQueueJobRecord_ResultDropped   = codec.Field{Name: "queue.job_record.result_dropped"}
+	fieldQueueJobRecord_Parent          = codec.Field{Name: "queue.job_record.parent"}
+	fieldQueueJobRecord_Depth           = codec.Field{Name: "queue.job_record.depth"}
+	fieldQueueJobRecord_AwaitedStep     = codec.Field{Name: "queue.job_record.awaited_step", Bound: "queue_step_name_bytes_max"}
+	fieldQueueJobRecord_Waits           = codec.Field{Name: "queue.job_record.waits", Bound: "queue_wait_causes_max", BytesBound: "queue_waits_bytes_max"}
+	fieldQueueJobRecord_Superseded      = codec.Field{Name: "queue.job_record.superseded"}
+	fieldQueueJobRecord_HistoryKept     = codec.Field{Name: "queue.job_record.history_kept"}
+	fieldQueueJobRecord_HistoryDropped  = codec.Field{Name: "queue.job_record.history_dropped"}
+	fieldQueueJobRecord_ResultFile      = codec.Field{Name: "queue.job_record.result_file"}
+	fieldQueueJobRecord_CancelRequested = codec.Field{Name: "queue.job_record.cancel_requested"}
+	fieldQueueJobRecord_Restarts        = codec.Field{Name: "queue.job_record.restarts"}
 )
 
 // Fields of QueueJobWait as errors name them.
@@ -255,6 +257,13 @@ var (
 	fieldQueueStepJob_State     = codec.Field{Name: "queue.step_job.state"}
 	fieldQueueStepJob_Result    = codec.Field{Name: "queue.step_job.result", Bound: "queue_result_bytes_max"}
 	fieldQueueStepJob_LastError = codec.Field{Name: "queue.step_job.last_error", Bound: "queue_reason_bytes_max"}
+)
+
+// Fields of QueueStepSize as errors name them.
+var (
+	valueQueueStepSize      = codec.Field{Name: "queue.step_size"}
+	fieldQueueStepSize_Name = codec.Field{Name: "queue.step_size.name", Bound: "queue_step_name_bytes_max"}
+	fieldQueueStepSize_Jobs = codec.Field{Name: "queue.step_size.jobs"}
 )
 
 // Fields of QueueEntryJobControl as errors name them.
@@ -378,10 +387,11 @@ var (
 
 // Fields of QueueStepFlowJournal as errors name them.
 var (
-	valueQueueStepFlowJournal          = codec.Field{Name: "queue.step_flow_journal"}
-	fieldQueueStepFlowJournal_Index    = codec.Field{Name: "queue.step_flow_journal.index"}
-	fieldQueueStepFlowJournal_Call     = codec.Field{Name: "queue.step_flow_journal.call"}
-	fieldQueueStepFlowJournal_WaitCall = codec.Field{Name: "queue.step_flow_journal.wait_call"}
+	valueQueueStepFlowJournal           = codec.Field{Name: "queue.step_flow_journal"}
+	fieldQueueStepFlowJournal_Index     = codec.Field{Name: "queue.step_flow_journal.index"}
+	fieldQueueStepFlowJournal_Call      = codec.Field{Name: "queue.step_flow_journal.call"}
+	fieldQueueStepFlowJournal_WaitCall  = codec.Field{Name: "queue.step_flow_journal.wait_call"}
+	fieldQueueStepFlowJournal_Cancelled = codec.Field{Name: "queue.step_flow_journal.cancelled"}
 )
 
 // Fields of QueueStepJobJobHistory as errors name them.
@@ -666,7 +676,7 @@ var (
 	fieldQueuePeekReply_MessagesJobStates   = codec.Field{Name: "queue.peek.reply.messages_job_states", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueuePeekReply}
 )
 
-const rulesQueueRemoveRequest = "Q-17, Q-52, Q-86"
+const rulesQueueRemoveRequest = "Q-17, Q-52, Q-86, Q-241"
 
 // Fields of QueueRemoveRequest as errors name them.
 var (
@@ -675,9 +685,10 @@ var (
 	fieldQueueRemoveRequest_MessageID = codec.Field{Name: "queue.remove.message_id", Clause: rulesQueueRemoveRequest}
 	fieldQueueRemoveRequest_Force     = codec.Field{Name: "queue.remove.force", Clause: rulesQueueRemoveRequest}
 	fieldQueueRemoveRequest_FreeSlot  = codec.Field{Name: "queue.remove.free_slot", Clause: rulesQueueRemoveRequest}
+	fieldQueueRemoveRequest_Graceful  = codec.Field{Name: "queue.remove.graceful", Clause: rulesQueueRemoveRequest}
 )
 
-const rulesQueueRemoveReply = "Q-17, Q-52, Q-86"
+const rulesQueueRemoveReply = "Q-17, Q-52, Q-86, Q-241"
 
 // Fields of QueueRemoveReply as errors name them.
 var (
@@ -945,7 +956,7 @@ var (
 	fieldQueueCancelGroupReply_Count = codec.Field{Name: "queue.cancel_group.reply.count", Clause: rulesQueueCancelGroupReply}
 )
 
-const rulesQueueRescheduleRequest = "Q-103, Q-164"
+const rulesQueueRescheduleRequest = "Q-103, Q-164, Q-249"
 
 // Fields of QueueRescheduleRequest as errors name them.
 var (
@@ -956,9 +967,10 @@ var (
 	fieldQueueRescheduleRequest_RunAt         = codec.Field{Name: "queue.reschedule.run_at", Clause: rulesQueueRescheduleRequest}
 	fieldQueueRescheduleRequest_EndWait       = codec.Field{Name: "queue.reschedule.end_wait", Clause: rulesQueueRescheduleRequest}
 	fieldQueueRescheduleRequest_ForgetJournal = codec.Field{Name: "queue.reschedule.forget_journal", Clause: rulesQueueRescheduleRequest}
+	fieldQueueRescheduleRequest_AdvanceClock  = codec.Field{Name: "queue.reschedule.advance_clock", Clause: rulesQueueRescheduleRequest}
 )
 
-const rulesQueueRescheduleReply = "Q-103, Q-164"
+const rulesQueueRescheduleReply = "Q-103, Q-164, Q-249"
 
 // Fields of QueueRescheduleReply as errors name them.
 var (
@@ -1080,13 +1092,14 @@ const rulesQueueSetStepRequest = "Q-130, Q-131, Q-143"
 
 // Fields of QueueSetStepRequest as errors name them.
 var (
-	valueQueueSetStepRequest           = codec.Field{Name: "queue.set_step", Clause: rulesQueueSetStepRequest}
-	fieldQueueSetStepRequest_Route     = codec.Field{Name: "queue.set_step.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueSetStepRequest}
-	fieldQueueSetStepRequest_MessageID = codec.Field{Name: "queue.set_step.message_id", Clause: rulesQueueSetStepRequest}
-	fieldQueueSetStepRequest_Name      = codec.Field{Name: "queue.set_step.name", Bound: "queue_step_name_bytes_max", Clause: rulesQueueSetStepRequest}
-	fieldQueueSetStepRequest_Value     = codec.Field{Name: "queue.set_step.value", Bound: "queue_result_bytes_max", Clause: rulesQueueSetStepRequest}
-	fieldQueueSetStepRequest_ValueFile = codec.Field{Name: "queue.set_step.value_file", Clause: rulesQueueSetStepRequest}
-	fieldQueueSetStepRequest_Call      = codec.Field{Name: "queue.set_step.call", Clause: rulesQueueSetStepRequest}
+	valueQueueSetStepRequest            = codec.Field{Name: "queue.set_step", Clause: rulesQueueSetStepRequest}
+	fieldQueueSetStepRequest_Route      = codec.Field{Name: "queue.set_step.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueSetStepRequest}
+	fieldQueueSetStepRequest_MessageID  = codec.Field{Name: "queue.set_step.message_id", Clause: rulesQueueSetStepRequest}
+	fieldQueueSetStepRequest_Name       = codec.Field{Name: "queue.set_step.name", Bound: "queue_step_name_bytes_max", Clause: rulesQueueSetStepRequest}
+	fieldQueueSetStepRequest_Value      = codec.Field{Name: "queue.set_step.value", Bound: "queue_result_bytes_max", Clause: rulesQueueSetStepRequest}
+	fieldQueueSetStepRequest_ValueFile  = codec.Field{Name: "queue.set_step.value_file", Clause: rulesQueueSetStepRequest}
+	fieldQueueSetStepRequest_Call       = codec.Field{Name: "queue.set_step.call", Clause: rulesQueueSetStepRequest}
+	fieldQueueSetStepRequest_Generation = codec.Field{Name: "queue.set_step.generation", Clause: rulesQueueSetStepRequest}
 )
 
 const rulesQueueSetStepReply = "Q-130, Q-131, Q-143"
@@ -1101,7 +1114,7 @@ var (
 	fieldQueueSetStepReply_ValueFile = codec.Field{Name: "queue.set_step.reply.value_file", Clause: rulesQueueSetStepReply}
 )
 
-const rulesQueueAwaitStepRequest = "Q-132, Q-133, Q-137, Q-139, Q-162, Q-163"
+const rulesQueueAwaitStepRequest = "Q-132, Q-133, Q-137, Q-139, Q-162, Q-163, Q-243, Q-249, Q-251"
 
 // Fields of QueueAwaitStepRequest as errors name them.
 var (
@@ -1110,13 +1123,15 @@ var (
 	fieldQueueAwaitStepRequest_MessageID     = codec.Field{Name: "queue.await_step.message_id", Clause: rulesQueueAwaitStepRequest}
 	fieldQueueAwaitStepRequest_Token         = codec.Field{Name: "queue.await_step.token", Clause: rulesQueueAwaitStepRequest}
 	fieldQueueAwaitStepRequest_Name          = codec.Field{Name: "queue.await_step.name", Bound: "queue_step_name_bytes_max", Clause: rulesQueueAwaitStepRequest}
-	fieldQueueAwaitStepRequest_Timeout       = codec.Field{Name: "queue.await_step.timeout", Bound: "queue_retry_delay_ms_max", Clause: rulesQueueAwaitStepRequest}
+	fieldQueueAwaitStepRequest_Timeout       = codec.Field{Name: "queue.await_step.timeout", Bound: "queue_flow_wait_ms_max", Clause: rulesQueueAwaitStepRequest}
 	fieldQueueAwaitStepRequest_Any           = codec.Field{Name: "queue.await_step.any", Bound: "queue_any_steps_max", BytesBound: "queue_any_bytes_max", Clause: rulesQueueAwaitStepRequest}
 	fieldQueueAwaitStepRequest_ResetAttempts = codec.Field{Name: "queue.await_step.reset_attempts", Clause: rulesQueueAwaitStepRequest}
 	fieldQueueAwaitStepRequest_Call          = codec.Field{Name: "queue.await_step.call", Clause: rulesQueueAwaitStepRequest}
+	fieldQueueAwaitStepRequest_Until         = codec.Field{Name: "queue.await_step.until", Clause: rulesQueueAwaitStepRequest}
+	fieldQueueAwaitStepRequest_Stay          = codec.Field{Name: "queue.await_step.stay", Bound: "queue_flow_wait_ms_max", Clause: rulesQueueAwaitStepRequest}
 )
 
-const rulesQueueAwaitStepReply = "Q-132, Q-133, Q-137, Q-139, Q-162, Q-163"
+const rulesQueueAwaitStepReply = "Q-132, Q-133, Q-137, Q-139, Q-162, Q-163, Q-243, Q-249, Q-251"
 
 // Fields of QueueAwaitStepReply as errors name them.
 var (
@@ -1125,9 +1140,10 @@ var (
 	fieldQueueAwaitStepReply_State     = codec.Field{Name: "queue.await_step.reply.state", Clause: rulesQueueAwaitStepReply}
 	fieldQueueAwaitStepReply_Value     = codec.Field{Name: "queue.await_step.reply.value", Bound: "queue_result_bytes_max", Clause: rulesQueueAwaitStepReply}
 	fieldQueueAwaitStepReply_ValueFile = codec.Field{Name: "queue.await_step.reply.value_file", Clause: rulesQueueAwaitStepReply}
+	fieldQueueAwaitStepReply_Stayed    = codec.Field{Name: "queue.await_step.reply.stayed", Clause: rulesQueueAwaitStepReply}
 )
 
-const rulesQueueStepsRequest = "Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210"
+const rulesQueueStepsRequest = "Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210, Q-243, Q-250"
 
 // Fields of QueueStepsRequest as errors name them.
 var (
@@ -1140,9 +1156,11 @@ var (
 	fieldQueueStepsRequest_OmitValues = codec.Field{Name: "queue.steps.omit_values", Clause: rulesQueueStepsRequest}
 	fieldQueueStepsRequest_ScopeToken = codec.Field{Name: "queue.steps.scope_token", Clause: rulesQueueStepsRequest}
 	fieldQueueStepsRequest_Call       = codec.Field{Name: "queue.steps.call", Clause: rulesQueueStepsRequest}
+	fieldQueueStepsRequest_Shield     = codec.Field{Name: "queue.steps.shield", Clause: rulesQueueStepsRequest}
+	fieldQueueStepsRequest_Stopping   = codec.Field{Name: "queue.steps.stopping", Clause: rulesQueueStepsRequest}
 )
 
-const rulesQueueStepsReply = "Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210"
+const rulesQueueStepsReply = "Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210, Q-243, Q-250"
 
 // Fields of QueueStepsReply as errors name them.
 var (
@@ -1153,6 +1171,9 @@ var (
 	fieldQueueStepsReply_StepsFlowScope   = codec.Field{Name: "queue.steps.reply.steps_flow_scope", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
 	fieldQueueStepsReply_StepsJobHistory  = codec.Field{Name: "queue.steps.reply.steps_job_history", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
 	fieldQueueStepsReply_ExtraPatience    = codec.Field{Name: "queue.steps.reply.extra_patience", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_Generation       = codec.Field{Name: "queue.steps.reply.generation", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_Clock            = codec.Field{Name: "queue.steps.reply.clock", Clause: rulesQueueStepsReply}
+	fieldQueueStepsReply_HandOver         = codec.Field{Name: "queue.steps.reply.hand_over", Clause: rulesQueueStepsReply}
 	fieldQueueStepsReply_StepsFlowJournal = codec.Field{Name: "queue.steps.reply.steps_flow_journal", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepsReply}
 )
 
@@ -1194,7 +1215,7 @@ var (
 	statusQueueClosingReply = codec.Field{Name: "queue.closing.reply.status", Clause: rulesQueueClosingReply}
 )
 
-const rulesQueueFailStepRequest = "Q-160"
+const rulesQueueFailStepRequest = "Q-160, Q-243"
 
 // Fields of QueueFailStepRequest as errors name them.
 var (
@@ -1208,9 +1229,10 @@ var (
 	fieldQueueFailStepRequest_Causes    = codec.Field{Name: "queue.fail_step.causes", Bound: "queue_reason_bytes_max", Clause: rulesQueueFailStepRequest}
 	fieldQueueFailStepRequest_Trace     = codec.Field{Name: "queue.fail_step.trace", Bound: "queue_trace_bytes_max", Clause: rulesQueueFailStepRequest}
 	fieldQueueFailStepRequest_Call      = codec.Field{Name: "queue.fail_step.call", Clause: rulesQueueFailStepRequest}
+	fieldQueueFailStepRequest_Cancelled = codec.Field{Name: "queue.fail_step.cancelled", Clause: rulesQueueFailStepRequest}
 )
 
-const rulesQueueFailStepReply = "Q-160"
+const rulesQueueFailStepReply = "Q-160, Q-243"
 
 // Fields of QueueFailStepReply as errors name them.
 var (
@@ -1219,7 +1241,7 @@ var (
 	fieldQueueFailStepReply_Stored = codec.Field{Name: "queue.fail_step.reply.stored", Clause: rulesQueueFailStepReply}
 )
 
-const rulesQueueSignalRequest = "Q-161"
+const rulesQueueSignalRequest = "Q-161, Q-248"
 
 // Fields of QueueSignalRequest as errors name them.
 var (
@@ -1230,9 +1252,10 @@ var (
 	fieldQueueSignalRequest_Value     = codec.Field{Name: "queue.signal.value", Bound: "queue_result_bytes_max", Clause: rulesQueueSignalRequest}
 	fieldQueueSignalRequest_Key       = codec.Field{Name: "queue.signal.key", Bound: "queue_key_bytes_max", Clause: rulesQueueSignalRequest}
 	fieldQueueSignalRequest_ValueFile = codec.Field{Name: "queue.signal.value_file", Clause: rulesQueueSignalRequest}
+	fieldQueueSignalRequest_Exact     = codec.Field{Name: "queue.signal.exact", Clause: rulesQueueSignalRequest}
 )
 
-const rulesQueueSignalReply = "Q-161"
+const rulesQueueSignalReply = "Q-161, Q-248"
 
 // Fields of QueueSignalReply as errors name them.
 var (
@@ -1333,6 +1356,47 @@ var (
 	fieldQueueRerunReply_Duplicate = codec.Field{Name: "queue.rerun.reply.duplicate", Clause: rulesQueueRerunReply}
 )
 
+const rulesQueueRestartRequest = "Q-245, Q-246"
+
+// Fields of QueueRestartRequest as errors name them.
+var (
+	valueQueueRestartRequest            = codec.Field{Name: "queue.restart", Clause: rulesQueueRestartRequest}
+	fieldQueueRestartRequest_Route      = codec.Field{Name: "queue.restart.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRestartRequest}
+	fieldQueueRestartRequest_MessageID  = codec.Field{Name: "queue.restart.message_id", Clause: rulesQueueRestartRequest}
+	fieldQueueRestartRequest_Token      = codec.Field{Name: "queue.restart.token", Clause: rulesQueueRestartRequest}
+	fieldQueueRestartRequest_Body       = codec.Field{Name: "queue.restart.body", Bound: "record_value_max", Clause: rulesQueueRestartRequest}
+	fieldQueueRestartRequest_Generation = codec.Field{Name: "queue.restart.generation", Clause: rulesQueueRestartRequest}
+)
+
+const rulesQueueRestartReply = "Q-245, Q-246"
+
+// Fields of QueueRestartReply as errors name them.
+var (
+	valueQueueRestartReply  = codec.Field{Name: "queue.restart.reply", Clause: rulesQueueRestartReply}
+	statusQueueRestartReply = codec.Field{Name: "queue.restart.reply.status", Clause: rulesQueueRestartReply}
+)
+
+const rulesQueueStepResultsRequest = "Q-252"
+
+// Fields of QueueStepResultsRequest as errors name them.
+var (
+	valueQueueStepResultsRequest           = codec.Field{Name: "queue.step_results", Clause: rulesQueueStepResultsRequest}
+	fieldQueueStepResultsRequest_Route     = codec.Field{Name: "queue.step_results.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueStepResultsRequest}
+	fieldQueueStepResultsRequest_MessageID = codec.Field{Name: "queue.step_results.message_id", Clause: rulesQueueStepResultsRequest}
+	fieldQueueStepResultsRequest_Name      = codec.Field{Name: "queue.step_results.name", Bound: "queue_step_name_bytes_max", Clause: rulesQueueStepResultsRequest}
+)
+
+const rulesQueueStepResultsReply = "Q-252"
+
+// Fields of QueueStepResultsReply as errors name them.
+var (
+	valueQueueStepResultsReply                = codec.Field{Name: "queue.step_results.reply", Clause: rulesQueueStepResultsReply}
+	statusQueueStepResultsReply               = codec.Field{Name: "queue.step_results.reply.status", Clause: rulesQueueStepResultsReply}
+	fieldQueueStepResultsReply_Steps          = codec.Field{Name: "queue.step_results.reply.steps", Bound: "queue_batch_max", BytesBound: "queue_any_bytes_max", Clause: rulesQueueStepResultsReply}
+	fieldQueueStepResultsReply_Jobs           = codec.Field{Name: "queue.step_results.reply.jobs", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepResultsReply}
+	fieldQueueStepResultsReply_JobsJobHistory = codec.Field{Name: "queue.step_results.reply.jobs_job_history", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueStepResultsReply}
+)
+
 const rulesQueueNotify = "Q-19"
 
 // Fields of QueueNotify as errors name them.
@@ -1345,13 +1409,14 @@ var (
 	fieldQueueNotify_Inflight       = codec.Field{Name: "queue.notify.inflight", Clause: rulesQueueNotify}
 )
 
-const rulesQueueRecall = "Q-79"
+const rulesQueueRecall = "Q-79, Q-242"
 
 // Fields of QueueRecall as errors name them.
 var (
 	valueQueueRecall            = codec.Field{Name: "queue.recall", Clause: rulesQueueRecall}
 	fieldQueueRecall_MessageIds = codec.Field{Name: "queue.recall.message_ids", Bound: "queue_batch_max", Clause: rulesQueueRecall}
 	fieldQueueRecall_Paused     = codec.Field{Name: "queue.recall.paused", Clause: rulesQueueRecall}
+	fieldQueueRecall_Graceful   = codec.Field{Name: "queue.recall.graceful", Clause: rulesQueueRecall}
 )
 
 // Fields of QueueStoredJob as errors name them.
@@ -1370,6 +1435,9 @@ var (
 	fieldQueueStoredJob_Corrected       = codec.Field{Name: "queue.stored_job.corrected"}
 	fieldQueueStoredJob_EndsDescendants = codec.Field{Name: "queue.stored_job.ends_descendants"}
 	fieldQueueStoredJob_Divergences     = codec.Field{Name: "queue.stored_job.divergences"}
+	fieldQueueStoredJob_CancelRequested = codec.Field{Name: "queue.stored_job.cancel_requested"}
+	fieldQueueStoredJob_Restarts        = codec.Field{Name: "queue.stored_job.restarts"}
+	fieldQueueStoredJob_Skipped         = codec.Field{Name: "queue.stored_job.skipped"}
 )
 
 // Fields of QueueStoredRecord as errors name them.

@@ -686,6 +686,20 @@ var layoutQueueJobRecord = codec.Layout{
 			Part:     &layoutQueueValueFile,
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "cancel_requested",
+			Field:    &fieldQueueJobRecord_CancelRequested,
+			Type:     codec.TypeBool,
+			Doc:      "Whether it is unfinished or a dead letter, and a graceful cancel was requested.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "restarts",
+			Field:    &fieldQueueJobRecord_Restarts,
+			Type:     codec.TypeU64,
+			Doc:      "How often the flow of an unfinished job or a dead letter has restarted.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -1119,6 +1133,27 @@ var layoutQueueStepJob = codec.Layout{
 			Type:     codec.TypeString,
 			Doc:      "Why its last attempt failed, or why it is a dead letter. It may be empty.",
 			MaxBytes: bounds.QueueReasonBytesMax,
+		},
+	},
+}
+
+var layoutQueueStepSize = codec.Layout{
+	Name:  "queue.step_size",
+	Doc:   "A step whose jobs a reply lists.",
+	Value: &valueQueueStepSize,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "name",
+			Field:    &fieldQueueStepSize_Name,
+			Type:     codec.TypeString,
+			Doc:      "Its name.",
+			MaxBytes: bounds.QueueStepNameBytesMax,
+		},
+		{
+			Name:  "jobs",
+			Field: &fieldQueueStepSize_Jobs,
+			Type:  codec.TypeU32,
+			Doc:   "How many jobs it has.",
 		},
 	},
 }
@@ -1632,6 +1667,13 @@ var layoutQueueStepFlowJournal = codec.Layout{
 			Type:     codec.TypePart,
 			Doc:      "The journal's entry for the call that has waited for it. It is listed only with scope_token.",
 			Part:     &layoutQueueStepCall,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "cancelled",
+			Field:    &fieldQueueStepFlowJournal_Cancelled,
+			Type:     codec.TypeBool,
+			Doc:      "Whether a graceful cancel has ended it.",
 			Presence: codec.Flagged,
 		},
 	},
@@ -2783,6 +2825,13 @@ var layoutQueueRemoveRequest = codec.Layout{
 			Doc:      "Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also applies to a job that is already cancelled, and without force to one whose worker's session has ended.",
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "graceful",
+			Field:    &fieldQueueRemoveRequest_Graceful,
+			Type:     codec.TypeBool,
+			Doc:      "Let the job's flow clean up, children first, and return once that request is durable. It applies to a job in any state, and excludes the other options. A second request changes nothing.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -3811,6 +3860,13 @@ var layoutQueueRescheduleRequest = codec.Layout{
 			Doc:      "Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect. A suspended job or a dead letter stays as it is otherwise.",
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "advance_clock",
+			Field:    &fieldQueueRescheduleRequest_AdvanceClock,
+			Type:     codec.TypeBool,
+			Doc:      "For tests. Move the job's clock forward by the time that is skipped.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -4170,6 +4226,13 @@ var layoutQueueSetStepRequest = codec.Layout{
 			Part:     &layoutQueueStepCall,
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "generation",
+			Field:    &fieldQueueSetStepRequest_Generation,
+			Type:     codec.TypeU64,
+			Doc:      "For the scope flow. The generation that its listing has shown, so that a value from before a restart is rejected.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -4254,7 +4317,7 @@ var layoutQueueAwaitStepRequest = codec.Layout{
 			Doc:      "How long from now the step times out. Only the first timeout of a step counts.",
 			Unit:     "ms",
 			Ranged:   true,
-			Most:     bounds.QueueRetryDelayMsMax,
+			Most:     bounds.QueueFlowWaitMsMax,
 			Presence: codec.Flagged,
 		},
 		{
@@ -4279,6 +4342,23 @@ var layoutQueueAwaitStepRequest = codec.Layout{
 			Type:     codec.TypePart,
 			Doc:      "For the scope flow. The wait's entry in the journal.",
 			Part:     &layoutQueueStepCall,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "until",
+			Field:    &fieldQueueAwaitStepRequest_Until,
+			Type:     codec.TypeU64,
+			Doc:      "When the step times out, on the job's clock, instead of a timeout. A time in the past means now.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "stay",
+			Field:    &fieldQueueAwaitStepRequest_Stay,
+			Type:     codec.TypeU64,
+			Doc:      "For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait.",
+			Unit:     "ms",
+			Ranged:   true,
+			Most:     bounds.QueueFlowWaitMsMax,
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -4317,6 +4397,13 @@ var layoutQueueAwaitStepReply = codec.Layout{
 			Type:     codec.TypePart,
 			Doc:      "A value above queue_result_bytes_max, in place of value.",
 			Part:     &layoutQueueValueFile,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "stayed",
+			Field:    &fieldQueueAwaitStepReply_Stayed,
+			Type:     codec.TypeBool,
+			Doc:      "Whether the run has stayed through a suspension, so that this reply is a new delivery with the same token.",
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -4386,6 +4473,20 @@ var layoutQueueStepsRequest = codec.Layout{
 			Part:     &layoutQueueStepCall,
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "shield",
+			Field:    &fieldQueueStepsRequest_Shield,
+			Type:     codec.TypeBool,
+			Doc:      "With name and scope_token. The step's function begins even if a graceful cancel was requested.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "stopping",
+			Field:    &fieldQueueStepsRequest_Stopping,
+			Type:     codec.TypeBool,
+			Doc:      "For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -4445,6 +4546,27 @@ var layoutQueueStepsReply = codec.Layout{
 			Type:     codec.TypeU64,
 			Doc:      "With scope_token. How much longer than usual this run waits for the calls in the journal.",
 			Unit:     "ms",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "generation",
+			Field:    &fieldQueueStepsReply_Generation,
+			Type:     codec.TypeU64,
+			Doc:      "With scope_token. One more than the number of the flow's restarts.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "clock",
+			Field:    &fieldQueueStepsReply_Clock,
+			Type:     codec.TypeU64,
+			Doc:      "With name and scope_token. The time on the job's clock.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "hand_over",
+			Field:    &fieldQueueStepsReply_HandOver,
+			Type:     codec.TypeBool,
+			Doc:      "With stopping. The function must not begin, and the worker releases the job.",
 			Presence: codec.TailFlagged,
 		},
 		{
@@ -4638,6 +4760,13 @@ var layoutQueueFailStepRequest = codec.Layout{
 			Part:     &layoutQueueStepCall,
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "cancelled",
+			Field:    &fieldQueueFailStepRequest_Cancelled,
+			Type:     codec.TypeBool,
+			Doc:      "The failure is the job's graceful cancel. The steps that begin afterwards are its clean-up.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -4709,6 +4838,13 @@ var layoutQueueSignalRequest = codec.Layout{
 			Type:     codec.TypePart,
 			Doc:      "A value above queue_result_bytes_max, in place of value.",
 			Part:     &layoutQueueValueFile,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "exact",
+			Field:    &fieldQueueSignalRequest_Exact,
+			Type:     codec.TypeBool,
+			Doc:      "The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with queue.wait_ended if that wait has timed out, was cancelled or has another signal.",
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -4973,6 +5109,134 @@ var layoutQueueRerunReply = codec.Layout{
 	},
 }
 
+var layoutQueueRestartRequest = codec.Layout{
+	Name:  "queue.restart",
+	Doc:   "End a reservation, and let the job's flow begin again with a new body and without its steps.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueRestartRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueRestartRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The job's queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueRestartRequest_MessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the job.",
+		},
+		{
+			Name:  "token",
+			Field: &fieldQueueRestartRequest_Token,
+			Type:  codec.TypeU64,
+			Doc:   "The reservation.",
+		},
+		{
+			Name:     "body",
+			Field:    &fieldQueueRestartRequest_Body,
+			Type:     codec.TypeBytes,
+			Doc:      "The job's new body.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+		{
+			Name:     "generation",
+			Field:    &fieldQueueRestartRequest_Generation,
+			Type:     codec.TypeU64,
+			Doc:      "The generation that a listing of the steps has shown. With it, the request is safe to resend.",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueRestartReply = codec.Layout{
+	Name:  "queue.restart.reply",
+	Doc:   "End a reservation, and let the job's flow begin again with a new body and without its steps.",
+	Value: &valueQueueRestartReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueRestartReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+	},
+}
+
+var layoutQueueStepResultsRequest = codec.Layout{
+	Name:  "queue.step_results",
+	Doc:   "Read the jobs of a closed step and of those after it, so that a replay need not ask for each.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueStepResultsRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueStepResultsRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The job's queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueStepResultsRequest_MessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the job.",
+		},
+		{
+			Name:     "name",
+			Field:    &fieldQueueStepResultsRequest_Name,
+			Type:     codec.TypeString,
+			Doc:      "The name of the first step. It is not empty.",
+			MaxBytes: bounds.QueueStepNameBytesMax,
+		},
+	},
+}
+
+var layoutQueueStepResultsReply = codec.Layout{
+	Name:  "queue.step_results.reply",
+	Doc:   "Read the jobs of a closed step and of those after it, so that a replay need not ask for each.",
+	Value: &valueQueueStepResultsReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueStepResultsReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "steps",
+			Field: &fieldQueueStepResultsReply_Steps,
+			Type:  codec.TypeList,
+			Doc:   "The steps whose jobs all fit the reply. The named one may be missing.",
+			List:  codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.QueueAnyBytesMax},
+			Elem:  &codec.LayoutField{Name: "steps", Field: &fieldQueueStepResultsReply_Steps, Type: codec.TypePart, Doc: "The steps whose jobs all fit the reply. The named one may be missing.", Part: &layoutQueueStepSize},
+		},
+		{
+			Name:  "jobs",
+			Field: &fieldQueueStepResultsReply_Jobs,
+			Type:  codec.TypeList,
+			Doc:   "Their jobs, one step after another.",
+			List:  codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
+			Elem:  &codec.LayoutField{Name: "jobs", Field: &fieldQueueStepResultsReply_Jobs, Type: codec.TypePart, Doc: "Their jobs, one step after another.", Part: &layoutQueueStepJob},
+		},
+		{
+			Name:     "jobs_job_history",
+			Field:    &fieldQueueStepResultsReply_JobsJobHistory,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of jobs, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
+			Elem:     &codec.LayoutField{Name: "jobs_job_history", Field: &fieldQueueStepResultsReply_JobsJobHistory, Type: codec.TypePart, Doc: "The later fields of jobs, for each item that has any, by rising index.", Part: &layoutQueueStepJobJobHistory},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  2,
+		},
+	},
+}
+
 var layoutQueueNotify = codec.Layout{
 	Name:  "queue.notify",
 	Doc:   "A message has become ready.",
@@ -5030,6 +5294,13 @@ var layoutQueueRecall = codec.Layout{
 			Field:    &fieldQueueRecall_Paused,
 			Type:     codec.TypeBool,
 			Doc:      "They are only paused: release those that have not started, and let the others run.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "graceful",
+			Field:    &fieldQueueRecall_Graceful,
+			Type:     codec.TypeBool,
+			Doc:      "They have a graceful cancel: release those that have not started, and cancel the running steps of the others.",
 			Presence: codec.TailFlagged,
 		},
 	},

@@ -92,6 +92,8 @@ const (
 	TypeQueueLargestGroups   MessageType = 264
 	TypeQueueFailures        MessageType = 265
 	TypeQueueRerun           MessageType = 266
+	TypeQueueRestart         MessageType = 267
+	TypeQueueStepResults     MessageType = 268
 	TypeRPCSubscribeWorker   MessageType = 300
 	TypeRPCUnsubscribeWorker MessageType = 301
 	TypeRPCCall              MessageType = 302
@@ -367,128 +369,132 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[79], true
 	case TypeQueueRerun:
 		return messageTable[80], true
-	case TypeRPCSubscribeWorker:
+	case TypeQueueRestart:
 		return messageTable[81], true
-	case TypeRPCUnsubscribeWorker:
+	case TypeQueueStepResults:
 		return messageTable[82], true
-	case TypeRPCCall:
+	case TypeRPCSubscribeWorker:
 		return messageTable[83], true
-	case TypeRPCResponse:
+	case TypeRPCUnsubscribeWorker:
 		return messageTable[84], true
-	case TypeRPCCancel:
+	case TypeRPCCall:
 		return messageTable[85], true
-	case TypeRPCLifecycle:
+	case TypeRPCResponse:
 		return messageTable[86], true
-	case TypeLeaseAcquire:
+	case TypeRPCCancel:
 		return messageTable[87], true
-	case TypeLeaseRenew:
+	case TypeRPCLifecycle:
 		return messageTable[88], true
-	case TypeLeaseRelease:
+	case TypeLeaseAcquire:
 		return messageTable[89], true
-	case TypeLeaseQuery:
+	case TypeLeaseRenew:
 		return messageTable[90], true
-	case TypeLeaseSubscribe:
+	case TypeLeaseRelease:
 		return messageTable[91], true
-	case TypeLeaseUnsubscribe:
+	case TypeLeaseQuery:
 		return messageTable[92], true
-	case TypeLeaseNotify:
+	case TypeLeaseSubscribe:
 		return messageTable[93], true
-	case TypeLeaseList:
+	case TypeLeaseUnsubscribe:
 		return messageTable[94], true
-	case TypeLeaseChanged:
+	case TypeLeaseNotify:
 		return messageTable[95], true
-	case TypeNoticePublish:
+	case TypeLeaseList:
 		return messageTable[96], true
-	case TypeNoticeSubscribe:
+	case TypeLeaseChanged:
 		return messageTable[97], true
-	case TypeNoticeUnsubscribe:
+	case TypeNoticePublish:
 		return messageTable[98], true
-	case TypeNoticeUnsubscribeAll:
+	case TypeNoticeSubscribe:
 		return messageTable[99], true
-	case TypeNoticeNotify:
+	case TypeNoticeUnsubscribe:
 		return messageTable[100], true
-	case TypeNoticeLost:
+	case TypeNoticeUnsubscribeAll:
 		return messageTable[101], true
-	case TypeStreamBegin:
+	case TypeNoticeNotify:
 		return messageTable[102], true
-	case TypeStreamAppend:
+	case TypeNoticeLost:
 		return messageTable[103], true
-	case TypeStreamCommit:
+	case TypeStreamBegin:
 		return messageTable[104], true
-	case TypeStreamRollback:
+	case TypeStreamAppend:
 		return messageTable[105], true
-	case TypeStreamRead:
+	case TypeStreamCommit:
 		return messageTable[106], true
-	case TypeStreamLast:
+	case TypeStreamRollback:
 		return messageTable[107], true
-	case TypeStreamGetMetadata:
+	case TypeStreamRead:
 		return messageTable[108], true
-	case TypeStreamSubscribe:
+	case TypeStreamLast:
 		return messageTable[109], true
-	case TypeStreamUnsubscribe:
+	case TypeStreamGetMetadata:
 		return messageTable[110], true
-	case TypeStreamNotify:
+	case TypeStreamSubscribe:
 		return messageTable[111], true
-	case TypeStreamAppendBatch:
+	case TypeStreamUnsubscribe:
 		return messageTable[112], true
-	case TypeStreamFetch:
+	case TypeStreamNotify:
 		return messageTable[113], true
-	case TypeStreamDelete:
+	case TypeStreamAppendBatch:
 		return messageTable[114], true
-	case TypeStreamBeginWait:
+	case TypeStreamFetch:
 		return messageTable[115], true
-	case TypeStreamLocate:
+	case TypeStreamDelete:
 		return messageTable[116], true
-	case TypeStreamCreateConsumer:
+	case TypeStreamBeginWait:
 		return messageTable[117], true
-	case TypeStreamUpdateConsumer:
+	case TypeStreamLocate:
 		return messageTable[118], true
-	case TypeStreamSeekConsumer:
+	case TypeStreamCreateConsumer:
 		return messageTable[119], true
-	case TypeStreamDeleteConsumer:
+	case TypeStreamUpdateConsumer:
 		return messageTable[120], true
-	case TypeStreamConsumerInfo:
+	case TypeStreamSeekConsumer:
 		return messageTable[121], true
-	case TypeStreamSetRetention:
+	case TypeStreamDeleteConsumer:
 		return messageTable[122], true
-	case TypeStreamWatchConsumer:
+	case TypeStreamConsumerInfo:
 		return messageTable[123], true
-	case TypeScheduleCreate:
+	case TypeStreamSetRetention:
 		return messageTable[124], true
-	case TypeScheduleCancel:
+	case TypeStreamWatchConsumer:
 		return messageTable[125], true
-	case TypeScheduleList:
+	case TypeScheduleCreate:
 		return messageTable[126], true
-	case TypeScheduleSubscribe:
+	case TypeScheduleCancel:
 		return messageTable[127], true
-	case TypeScheduleUnsubscribe:
+	case TypeScheduleList:
 		return messageTable[128], true
-	case TypeScheduleNotify:
+	case TypeScheduleSubscribe:
 		return messageTable[129], true
-	case TypeScheduleCreateBatch:
+	case TypeScheduleUnsubscribe:
 		return messageTable[130], true
-	case TypeScheduleListV2:
+	case TypeScheduleNotify:
 		return messageTable[131], true
-	case TypeScheduleDefine:
+	case TypeScheduleCreateBatch:
 		return messageTable[132], true
-	case TypeScheduleDescribe:
+	case TypeScheduleListV2:
 		return messageTable[133], true
-	case TypeScheduleDue:
+	case TypeScheduleDefine:
 		return messageTable[134], true
-	case TypeCommitApply:
+	case TypeScheduleDescribe:
 		return messageTable[135], true
-	case TypeCommitSync:
+	case TypeScheduleDue:
 		return messageTable[136], true
-	case TypeAttachmentCreate:
+	case TypeCommitApply:
 		return messageTable[137], true
-	case TypeAttachmentWrite:
+	case TypeCommitSync:
 		return messageTable[138], true
-	case TypeAttachmentRead:
+	case TypeAttachmentCreate:
 		return messageTable[139], true
-	case TypeAttachmentDrop:
+	case TypeAttachmentWrite:
 		return messageTable[140], true
-	case TypeAttachmentTicket:
+	case TypeAttachmentRead:
 		return messageTable[141], true
+	case TypeAttachmentDrop:
+		return messageTable[142], true
+	case TypeAttachmentTicket:
+		return messageTable[143], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -506,7 +512,7 @@ func (t MessageType) DomainNumber() uint8 {
 // Priority reports whether an SDK gives a request a window of its own (W-57).
 func (t MessageType) Priority() bool {
 	switch t {
-	case TypeLeaseRenew, TypeLeaseRelease, TypeKVExtend, TypeQueueExtend, TypeQueueComplete, TypeQueueKeep, TypeQueueSettle, TypeQueueAwaitStep:
+	case TypeLeaseRenew, TypeLeaseRelease, TypeKVExtend, TypeQueueExtend, TypeQueueComplete, TypeQueueKeep, TypeQueueSettle, TypeQueueAwaitStep, TypeQueueRestart:
 		return true
 	}
 	return false
@@ -638,6 +644,8 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeQueueLargestGroups, Name: "queue.largest_groups", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobStates, Form: "coded"},
 	{Type: TypeQueueFailures, Name: "queue.failures", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobHistory, Form: "coded"},
 	{Type: TypeQueueRerun, Name: "queue.rerun", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobHistory, Form: "coded"},
+	{Type: TypeQueueRestart, Name: "queue.restart", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapFlowJournal, Form: "coded"},
+	{Type: TypeQueueStepResults, Name: "queue.step_results", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapFlowJournal, Form: "coded"},
 	{Type: TypeRPCSubscribeWorker, Name: "rpc.subscribe_worker", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeRPCUnsubscribeWorker, Name: "rpc.unsubscribe_worker", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeRPCCall, Name: "rpc.call", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "terminal"},

@@ -22,6 +22,9 @@ func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds
 	if t == TypeQueueStepJobs && !wanted.Has(CapJobHistory) {
 		return restrictQueueStepJobsReply(wanted, value)
 	}
+	if t == TypeQueueStepResults && !wanted.Has(CapJobHistory) {
+		return restrictQueueStepResultsReply(wanted, value)
+	}
 	if t == TypeStreamFetch && !wanted.Has(CapStreamControl) {
 		return restrictStreamFetchReply(wanted, value)
 	}
@@ -124,6 +127,7 @@ func restrictQueueStepsReply(wanted Capabilities, value []byte) []byte {
 		for i := range m.Steps {
 			m.Steps[i].HasCall = false
 			m.Steps[i].HasWaitCall = false
+			m.Steps[i].HasCancelled = false
 		}
 	}
 	restricted, _ := m.AppendValue(nil) // it was just decoded
@@ -132,6 +136,21 @@ func restrictQueueStepsReply(wanted Capabilities, value []byte) []byte {
 
 func restrictQueueStepJobsReply(wanted Capabilities, value []byte) []byte {
 	var v QueueStepJobsReplyView
+	if v.DecodeValue(value) != nil || !v.Jobs.laterJobHistory.Present() {
+		return value
+	}
+	m := v.Owned()
+	if !wanted.Has(CapJobHistory) {
+		for i := range m.Jobs {
+			m.Jobs[i].HasResultFile = false
+		}
+	}
+	restricted, _ := m.AppendValue(nil) // it was just decoded
+	return restricted
+}
+
+func restrictQueueStepResultsReply(wanted Capabilities, value []byte) []byte {
+	var v QueueStepResultsReplyView
 	if v.DecodeValue(value) != nil || !v.Jobs.laterJobHistory.Present() {
 		return value
 	}

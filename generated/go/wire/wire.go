@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0x5f13a388fdb3e355
+	SpecFingerprint uint64 = 0x92cbc7582a39a5b6
 	HelloVersion           = 1
 )
 

@@ -770,6 +770,15 @@ pub const QUEUE_WORKER_PAUSE_MS_MAX: u64 = 86400000;
 /// Steps, per job.
 pub const QUEUE_STEPS_MAX: u64 = 1024;
 
+/// Ms, per a flow's wait.
+pub const QUEUE_FLOW_WAIT_MS_MAX: u64 = 3155760000000;
+
+/// Ms, per a flow's wait.
+pub const QUEUE_STAY_MS: u64 = 1000;
+
+/// Steps, per job.
+pub const QUEUE_STAY_STEPS_MIN: u64 = 16;
+
 /// Bytes, per name of a step.
 pub const QUEUE_STEP_NAME_BYTES_MAX: u64 = 128;
 

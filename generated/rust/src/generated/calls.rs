@@ -164,6 +164,7 @@ async fn method_queue_cancel(client: &crate::Client, v: &NamedValue) -> Result<N
     let out = crate::QueueCancelOptions::default();
     let out = match v.get("force") { Some(x) => out.force(x.parse::<bool>()?), None => out };
     let out = match v.get("free_slot") { Some(x) => out.free_slot(x.parse::<bool>()?), None => out };
+    let out = match v.get("graceful") { Some(x) => out.graceful(x.parse::<bool>()?), None => out };
     client.queue().cancel(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await.map(|()| NamedValue::Null)
 }
 
@@ -257,6 +258,7 @@ async fn method_queue_reschedule(client: &crate::Client, v: &NamedValue) -> Resu
     let out = match v.get("run_at") { Some(x) => out.run_at(crate::core::method::decode_instant(x.parse()?)), None => out };
     let out = match v.get("end_wait") { Some(x) => out.end_wait(x.parse::<bool>()?), None => out };
     let out = match v.get("forget_journal") { Some(x) => out.forget_journal(x.parse::<bool>()?), None => out };
+    let out = match v.get("advance_clock") { Some(x) => out.advance_clock(x.parse::<bool>()?), None => out };
     client.queue().reschedule(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await.map(|()| NamedValue::Null)
 }
 
@@ -301,6 +303,7 @@ async fn method_queue_stopped_groups(client: &crate::Client, v: &NamedValue) -> 
 async fn method_queue_set_step(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueSetStepOptions::default();
     let out = match v.get("call") { Some(x) => out.call(parse_queue_step_call(x)?), None => out };
+    let out = match v.get("generation") { Some(x) => out.generation(x.parse::<u64>()?), None => out };
     client.queue().set_step(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, v.field("name")?.parse::<String>()?, v.field("value")?.parse::<String>()?.into_bytes(), out).await.map(show_queue_step_value)
 }
 
@@ -310,6 +313,8 @@ async fn method_queue_await_step(client: &crate::Client, v: &NamedValue) -> Resu
     let out = match v.get("any") { Some(x) => out.any(crate::core::method::encode_items(x.items()?, |one| Ok(one.parse::<String>()?))?), None => out };
     let out = match v.get("reset_attempts") { Some(x) => out.reset_attempts(x.parse::<bool>()?), None => out };
     let out = match v.get("call") { Some(x) => out.call(parse_queue_step_call(x)?), None => out };
+    let out = match v.get("until") { Some(x) => out.until(crate::core::method::decode_instant(x.parse()?)), None => out };
+    let out = match v.get("stay") { Some(x) => out.stay(std::time::Duration::from_millis(x.parse()?)), None => out };
     client.queue().await_step(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, v.field("token")?.parse::<u64>()?, v.field("name")?.parse::<String>()?, out).await.map(show_queue_awaited_step)
 }
 
@@ -320,6 +325,8 @@ async fn method_queue_steps(client: &crate::Client, v: &NamedValue) -> Result<Na
     let out = match v.get("omit_values") { Some(x) => out.omit_values(x.parse::<bool>()?), None => out };
     let out = match v.get("scope_token") { Some(x) => out.scope_token(x.parse::<u64>()?), None => out };
     let out = match v.get("call") { Some(x) => out.call(parse_queue_step_call(x)?), None => out };
+    let out = match v.get("shield") { Some(x) => out.shield(x.parse::<bool>()?), None => out };
+    let out = match v.get("stopping") { Some(x) => out.stopping(x.parse::<bool>()?), None => out };
     let (mut items, mut all) = (client.queue().steps(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out), Vec::new());
     while let Some(one) = items.next().await.transpose()? {
         all.push(show_queue_step(one));
@@ -340,6 +347,7 @@ async fn method_queue_step_jobs(client: &crate::Client, v: &NamedValue) -> Resul
 async fn method_queue_signal(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueSignalOptions::default();
     let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
+    let out = match v.get("exact") { Some(x) => out.exact(x.parse::<bool>()?), None => out };
     client.queue().signal(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, v.field("name")?.parse::<String>()?, v.field("value")?.parse::<String>()?.into_bytes(), out).await.map(show_queue_signal_receipt)
 }
 
@@ -772,6 +780,8 @@ fn show_queue_job_record(r: crate::QueueJobRecord) -> NamedValue {
         ("superseded", NamedValue::text(r.superseded)),
         ("history_kept", NamedValue::text(r.history_kept)),
         ("history_dropped", NamedValue::text(r.history_dropped)),
+        ("cancel_requested", NamedValue::text(r.cancel_requested)),
+        ("restarts", NamedValue::text(r.restarts)),
     ])
 }
 
@@ -824,6 +834,7 @@ fn show_queue_awaited_step(r: crate::QueueAwaitedStep) -> NamedValue {
     NamedValue::record([
         ("state", show_queue_await_state(r.state)),
         ("value", NamedValue::text(String::from_utf8_lossy(&r.value))),
+        ("stayed", r.stayed.map_or(NamedValue::Null, |one| NamedValue::text(one))),
     ])
 }
 
@@ -865,6 +876,7 @@ fn show_queue_step(r: crate::QueueStep) -> NamedValue {
         ("done_at", r.done_at.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
         ("call", r.call.map_or(NamedValue::Null, |one| show_queue_step_call(one))),
         ("wait_call", r.wait_call.map_or(NamedValue::Null, |one| show_queue_step_call(one))),
+        ("cancelled", NamedValue::text(r.cancelled)),
     ])
 }
 

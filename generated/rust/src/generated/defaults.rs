@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.6.0";
-pub const SPEC_FINGERPRINT: u64 = 0x5f13a388fdb3e355;
+pub const SPEC_FINGERPRINT: u64 = 0x92cbc7582a39a5b6;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -112,3 +112,4 @@ pub const FLOW_UNHANDLED_FAILURE_MESSAGE: &str = "has failed, and nothing awaits
 pub const FLOW_STORED_FAILURE_MESSAGE: &str = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace";
 pub const FLOW_FAILURE_HELD_MESSAGE: &str = "still runs, and the failure of another step waits for it. Give it a timeout";
 pub const FLOW_STILL_RUNNING_MESSAGE: &str = "Its function did not return when it was cancelled, so its effect may yet happen";
+pub const FLOW_CANCELLED_MESSAGE: &str = "was cancelled, because its job has a graceful cancel";

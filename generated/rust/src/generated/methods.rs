@@ -994,13 +994,19 @@ pub struct QueueJobRecord {
     /// Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its
     /// body. The default is false.
     pub history_dropped: bool,
+    /// Whether it is unfinished or a dead letter, and a graceful cancel was requested. The default is false. Setting it
+    /// fails with conn.unsupported if the broker lacks the capability flow_journal.
+    pub cancel_requested: bool,
+    /// How often the flow of an unfinished job or a dead letter has restarted. The default is 0. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability flow_journal.
+    pub restarts: u64,
 }
 
 impl QueueJobRecord {
     /// Returns a value with its required fields. The others have their defaults.
     #[must_use]
     pub fn new(id: u64, state: QueueJobState, attempts: u32, max_attempts: u32, priority: i32, group: impl Into<String>, unique: impl Into<String>, last_error: impl Into<String>, progress: impl Into<String>, result: impl Into<Vec<u8>>, result_dropped: bool) -> Self {
-        Self { id: id, state: state, attempts: attempts, max_attempts: max_attempts, priority: priority, group: group.into(), unique: unique.into(), last_error: last_error.into(), progress: progress.into(), result: result.into(), result_dropped: result_dropped, sent_at: Default::default(), ready_at: Default::default(), expires_at: Default::default(), finished_at: Default::default(), parent: Default::default(), depth: Default::default(), awaited_step: Default::default(), waits: Default::default(), superseded: Default::default(), history_kept: Default::default(), history_dropped: Default::default() }
+        Self { id: id, state: state, attempts: attempts, max_attempts: max_attempts, priority: priority, group: group.into(), unique: unique.into(), last_error: last_error.into(), progress: progress.into(), result: result.into(), result_dropped: result_dropped, sent_at: Default::default(), ready_at: Default::default(), expires_at: Default::default(), finished_at: Default::default(), parent: Default::default(), depth: Default::default(), awaited_step: Default::default(), waits: Default::default(), superseded: Default::default(), history_kept: Default::default(), history_dropped: Default::default(), cancel_requested: Default::default(), restarts: Default::default() }
     }
 
     /// When the broker accepted it. It is truncated to milliseconds. The default is unset.
@@ -1084,6 +1090,22 @@ impl QueueJobRecord {
         self.history_dropped = history_dropped;
         self
     }
+
+    /// Whether it is unfinished or a dead letter, and a graceful cancel was requested. The default is false. Setting it
+    /// fails with conn.unsupported if the broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn cancel_requested(mut self, cancel_requested: bool) -> Self {
+        self.cancel_requested = cancel_requested;
+        self
+    }
+
+    /// How often the flow of an unfinished job or a dead letter has restarted. The default is 0. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn restarts(mut self, restarts: u64) -> Self {
+        self.restarts = restarts;
+        self
+    }
 }
 
 pub(crate) fn decode_queue_job_record(r: super::queue::QueueJobRecord) -> QueueJobRecord {
@@ -1110,6 +1132,8 @@ pub(crate) fn decode_queue_job_record(r: super::queue::QueueJobRecord) -> QueueJ
         superseded: r.superseded.unwrap_or_default(),
         history_kept: r.history_kept.unwrap_or_default(),
         history_dropped: r.history_dropped.unwrap_or_default(),
+        cancel_requested: r.cancel_requested.unwrap_or_default(),
+        restarts: r.restarts.unwrap_or_default(),
     }
 }
 
@@ -1274,12 +1298,16 @@ pub struct QueueAwaitedStep {
     pub state: QueueAwaitState,
     /// The step's value, or empty.
     pub value: Vec<u8>,
+    /// Whether the run has stayed through a suspension, so that this reply is a new delivery with the same token. The
+    /// broker may leave it unset.
+    pub stayed: Option<bool>,
 }
 
 pub(crate) fn decode_queue_awaited_step(r: super::queue::QueueAwaitStepReply) -> QueueAwaitedStep {
     QueueAwaitedStep {
         state: self::decode_queue_await_state(r.state),
         value: r.value,
+        stayed: r.stayed,
     }
 }
 
@@ -1394,13 +1422,16 @@ pub struct QueueStep {
     /// The journal's entry for the call that has waited for it. It is listed only with scope_token. The default is
     /// unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
     pub wait_call: Option<QueueStepCall>,
+    /// Whether a graceful cancel has ended it. The default is false. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability flow_journal.
+    pub cancelled: bool,
 }
 
 impl QueueStep {
     /// Returns a value with its required fields. The others have their defaults.
     #[must_use]
     pub fn new(name: impl Into<String>, state: QueueStepState, timed_out: bool, awaited: bool, allow_failure: bool, jobs: u32, completed: u32, failed: u32) -> Self {
-        Self { name: name.into(), state: state, timed_out: timed_out, awaited: awaited, allow_failure: allow_failure, jobs: jobs, completed: completed, failed: failed, deadline: Default::default(), value: Default::default(), closed: Default::default(), failure: Default::default(), any: Default::default(), created_at: Default::default(), done_at: Default::default(), call: Default::default(), wait_call: Default::default() }
+        Self { name: name.into(), state: state, timed_out: timed_out, awaited: awaited, allow_failure: allow_failure, jobs: jobs, completed: completed, failed: failed, deadline: Default::default(), value: Default::default(), closed: Default::default(), failure: Default::default(), any: Default::default(), created_at: Default::default(), done_at: Default::default(), call: Default::default(), wait_call: Default::default(), cancelled: Default::default() }
     }
 
     /// When it times out, if a wait has set a timeout. It is truncated to milliseconds. The default is unset.
@@ -1470,6 +1501,14 @@ impl QueueStep {
         self.wait_call = Some(wait_call);
         self
     }
+
+    /// Whether a graceful cancel has ended it. The default is false. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn cancelled(mut self, cancelled: bool) -> Self {
+        self.cancelled = cancelled;
+        self
+    }
 }
 
 pub(crate) fn decode_queue_step(r: super::queue::QueueStep) -> QueueStep {
@@ -1491,6 +1530,7 @@ pub(crate) fn decode_queue_step(r: super::queue::QueueStep) -> QueueStep {
         done_at: r.done_at.map(|one| crate::core::method::decode_instant(one)),
         call: r.call.map(|one| self::decode_queue_step_call(one)),
         wait_call: r.wait_call.map(|one| self::decode_queue_step_call(one)),
+        cancelled: r.cancelled.unwrap_or_default(),
     }
 }
 
@@ -2860,6 +2900,7 @@ impl crate::QueueClient {
 pub struct QueueCancelOptions {
     pub(crate) force: bool,
     pub(crate) free_slot: bool,
+    pub(crate) graceful: bool,
 }
 
 impl QueueCancelOptions {
@@ -2879,11 +2920,20 @@ impl QueueCancelOptions {
         self.free_slot = free_slot;
         self
     }
+
+    /// Let the job's flow clean up, children first, and return once that request is durable. It applies to a job in any
+    /// state, and excludes the other options. A second request changes nothing. The default is false. Setting it fails
+    /// with conn.unsupported if the broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn graceful(mut self, graceful: bool) -> Self {
+        self.graceful = graceful;
+        self
+    }
 }
 
 impl crate::QueueClient {
     /// Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a reserved
-    /// message, is left as it is, and the call fails.
+    /// message, is left as it is, and the call fails. With graceful, a flow runs its clean-up first.
     ///
     /// route: The queue.
     ///
@@ -2893,7 +2943,7 @@ impl crate::QueueClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting,
-    /// queue.backend_error.
+    /// queue.backend_error, queue.retry_blocked.
     pub async fn cancel(&self, route: impl AsRef<str>, message_id: u64, options: QueueCancelOptions) -> Result<(), Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_CANCEL, route.as_ref(), || {
             Ok(super::queue::QueueRemoveRequest {
@@ -2901,6 +2951,7 @@ impl crate::QueueClient {
                 message_id: message_id,
                 force: crate::core::method::unless_zero(options.force),
                 free_slot: crate::core::method::unless_zero(options.free_slot),
+                graceful: crate::core::method::unless_zero(options.graceful),
                 ..Default::default()
             })
         });
@@ -3498,6 +3549,7 @@ pub struct QueueRescheduleOptions {
     pub(crate) run_at: Option<std::time::SystemTime>,
     pub(crate) end_wait: bool,
     pub(crate) forget_journal: bool,
+    pub(crate) advance_clock: bool,
 }
 
 impl QueueRescheduleOptions {
@@ -3533,6 +3585,14 @@ impl QueueRescheduleOptions {
         self.forget_journal = forget_journal;
         self
     }
+
+    /// For tests. Move the job's clock forward by the time that is skipped. The default is false. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn advance_clock(mut self, advance_clock: bool) -> Self {
+        self.advance_clock = advance_clock;
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -3557,6 +3617,7 @@ impl crate::QueueClient {
                 run_at: match options.run_at { Some(one) => Some(crate::core::method::encode_instant("run_at", one)?), None => None },
                 end_wait: crate::core::method::unless_zero(options.end_wait),
                 forget_journal: crate::core::method::unless_zero(options.forget_journal),
+                advance_clock: crate::core::method::unless_zero(options.advance_clock),
                 ..Default::default()
             })
         });
@@ -3812,6 +3873,7 @@ impl crate::QueueClient {
 #[derive(Clone, Debug, Default)]
 pub struct QueueSetStepOptions {
     pub(crate) call: Option<QueueStepCall>,
+    pub(crate) generation: Option<u64>,
 }
 
 impl QueueSetStepOptions {
@@ -3820,6 +3882,15 @@ impl QueueSetStepOptions {
     #[must_use]
     pub fn call(mut self, call: QueueStepCall) -> Self {
         self.call = Some(call);
+        self
+    }
+
+    /// For the scope flow. The generation that its listing has shown, so that a value from before a restart is
+    /// rejected. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// flow_journal.
+    #[must_use]
+    pub fn generation(mut self, generation: u64) -> Self {
+        self.generation = Some(generation);
         self
     }
 }
@@ -3849,6 +3920,7 @@ impl crate::QueueClient {
                 name: name.as_ref().to_owned(),
                 value: value.as_ref().to_vec(),
                 call: match options.call { Some(one) => Some(self::encode_queue_step_call(one)?), None => None },
+                generation: options.generation,
                 ..Default::default()
             })
         });
@@ -3869,11 +3941,13 @@ pub struct QueueAwaitStepOptions {
     pub(crate) any: Vec<String>,
     pub(crate) reset_attempts: bool,
     pub(crate) call: Option<QueueStepCall>,
+    pub(crate) until: Option<std::time::SystemTime>,
+    pub(crate) stay: std::time::Duration,
 }
 
 impl QueueAwaitStepOptions {
     /// How long from now the step times out. Only the first timeout of a step counts. It is a whole number of
-    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The default is
+    /// milliseconds and is never rounded. The maximum is 3155760000000 ms (queue_flow_wait_ms_max). The default is
     /// unset.
     #[must_use]
     pub fn timeout(mut self, timeout: std::time::Duration) -> Self {
@@ -3903,6 +3977,25 @@ impl QueueAwaitStepOptions {
         self.call = Some(call);
         self
     }
+
+    /// When the step times out, on the job's clock, instead of a timeout. A time in the past means now. It is truncated
+    /// to milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// flow_journal.
+    #[must_use]
+    pub fn until(mut self, until: std::time::SystemTime) -> Self {
+        self.until = Some(until);
+        self
+    }
+
+    /// For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait.
+    /// It is a whole number of milliseconds and is never rounded. The maximum is 3155760000000 ms
+    /// (queue_flow_wait_ms_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability flow_journal.
+    #[must_use]
+    pub fn stay(mut self, stay: std::time::Duration) -> Self {
+        self.stay = stay;
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -3922,7 +4015,7 @@ impl crate::QueueClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.inflight_expired,
-    /// queue.backend_error, storage.corrupt, attachment.unsupported.
+    /// queue.backend_error, storage.corrupt, attachment.unsupported, queue.job_cancelled.
     pub async fn await_step(&self, route: impl AsRef<str>, message_id: u64, token: u64, name: impl AsRef<str>, options: QueueAwaitStepOptions) -> Result<QueueAwaitedStep, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_AWAIT_STEP, route.as_ref(), || {
             Ok(super::queue::QueueAwaitStepRequest {
@@ -3934,6 +4027,8 @@ impl crate::QueueClient {
                 any: crate::core::method::unless_zero(options.any),
                 reset_attempts: crate::core::method::unless_zero(options.reset_attempts),
                 call: match options.call { Some(one) => Some(self::encode_queue_step_call(one)?), None => None },
+                until: match options.until { Some(one) => Some(crate::core::method::encode_instant("until", one)?), None => None },
+                stay: crate::core::method::unless_zero(crate::core::options::units::<u64>("stay", options.stay, 1)?),
                 ..Default::default()
             })
         });
@@ -3954,6 +4049,8 @@ pub struct QueueStepsOptions {
     pub(crate) omit_values: bool,
     pub(crate) scope_token: Option<u64>,
     pub(crate) call: Option<QueueStepCall>,
+    pub(crate) shield: bool,
+    pub(crate) stopping: bool,
 }
 
 impl QueueStepsOptions {
@@ -3995,6 +4092,22 @@ impl QueueStepsOptions {
         self.call = Some(call);
         self
     }
+
+    /// With name and scope_token. The step's function begins even if a graceful cancel was requested. The default is
+    /// false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn shield(mut self, shield: bool) -> Self {
+        self.shield = shield;
+        self
+    }
+
+    /// For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over.
+    /// The default is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn stopping(mut self, stopping: bool) -> Self {
+        self.stopping = stopping;
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -4010,7 +4123,7 @@ impl crate::QueueClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error,
-    /// storage.corrupt, queue.no_history, attachment.unsupported.
+    /// storage.corrupt, queue.no_history, attachment.unsupported, queue.inflight_expired, queue.job_cancelled.
     #[must_use]
     pub fn steps(&self, route: impl AsRef<str>, message_id: u64, options: QueueStepsOptions) -> crate::Updates<Result<QueueStep, Error>> {
         let request = crate::core::method::checked(names::operation::QUEUE_STEPS, route.as_ref(), || {
@@ -4022,6 +4135,8 @@ impl crate::QueueClient {
                 omit_values: crate::core::method::unless_zero(options.omit_values),
                 scope_token: options.scope_token,
                 call: match options.call { Some(one) => Some(self::encode_queue_step_call(one)?), None => None },
+                shield: crate::core::method::unless_zero(options.shield),
+                stopping: crate::core::method::unless_zero(options.stopping),
                 ..Default::default()
             })
         });
@@ -4089,6 +4204,7 @@ impl crate::QueueClient {
 #[derive(Clone, Debug, Default)]
 pub struct QueueSignalOptions {
     pub(crate) key: String,
+    pub(crate) exact: bool,
 }
 
 impl QueueSignalOptions {
@@ -4097,6 +4213,15 @@ impl QueueSignalOptions {
     #[must_use]
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.key = key.into();
+        self
+    }
+
+    /// The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with
+    /// queue.wait_ended if that wait has timed out, was cancelled or has another signal. The default is false. Setting
+    /// it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn exact(mut self, exact: bool) -> Self {
+        self.exact = exact;
         self
     }
 }
@@ -4117,7 +4242,7 @@ impl crate::QueueClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.backend_error,
-    /// attachment.bad_request, attachment.not_found, attachment.full.
+    /// attachment.bad_request, attachment.not_found, attachment.full, queue.wait_ended.
     pub async fn signal(&self, route: impl AsRef<str>, message_id: u64, name: impl AsRef<str>, value: impl AsRef<[u8]>, options: QueueSignalOptions) -> Result<QueueSignalReceipt, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_SIGNAL, route.as_ref(), || {
             Ok(super::queue::QueueSignalRequest {
@@ -4126,6 +4251,7 @@ impl crate::QueueClient {
                 name: name.as_ref().to_owned(),
                 value: value.as_ref().to_vec(),
                 key: crate::core::method::unless_zero(options.key),
+                exact: crate::core::method::unless_zero(options.exact),
                 ..Default::default()
             })
         });

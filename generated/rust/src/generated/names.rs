@@ -143,6 +143,8 @@ pub mod operation {
     pub const QUEUE_RECEIVE: &str = "queue.receive";
     /// Run the handler of one job.
     pub const QUEUE_PROCESS: &str = "queue.process";
+    /// Run one try of the function of a flow's step.
+    pub const QUEUE_STEP: &str = "step";
     /// Replace the expiry of a reservation.
     pub const QUEUE_EXTEND: &str = "queue.extend";
     /// Remove a reserved message.
@@ -355,6 +357,10 @@ pub mod attribute {
     pub const MESSAGE_ID: &str = "messaging.message.id";
     /// The job's attempt, from 1, in spans only.
     pub const ATTEMPT: &str = "messaging.fitz.message.attempt";
+    /// The name of a flow's step, in spans only.
+    pub const STEP_NAME: &str = "messaging.fitz.step.name";
+    /// The try of the step's function in this run, from 1, in spans only.
+    pub const STEP_TRY: &str = "messaging.fitz.step.try";
     /// How many messages a batch operation sent or received, in spans only.
     pub const BATCH_COUNT: &str = "messaging.batch.message_count";
     /// Host of the broker.

@@ -419,6 +419,7 @@ pub struct StepOptions {
     pub(crate) attempts: u32,
     pub(crate) timeout: std::time::Duration,
     pub(crate) added: bool,
+    pub(crate) shield: bool,
 }
 
 #[cfg(feature = "typed")]
@@ -428,6 +429,7 @@ impl Default for StepOptions {
             attempts: Default::default(),
             timeout: Default::default(),
             added: Default::default(),
+            shield: Default::default(),
         }
     }
 }
@@ -458,6 +460,14 @@ impl StepOptions {
     #[must_use]
     pub fn added(mut self, added: bool) -> Self {
         self.added = added;
+        self
+    }
+
+    /// Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call. Give it
+    /// to every step of a clean-up or an undo. The default is false.
+    #[must_use]
+    pub fn shield(mut self, shield: bool) -> Self {
+        self.shield = shield;
         self
     }
 

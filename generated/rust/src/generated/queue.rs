@@ -914,6 +914,10 @@ pub struct QueueJobRecord {
     pub history_dropped: Option<bool>,
     /// A result above queue_result_bytes_max, in place of result.
     pub result_file: Option<QueueValueFile>,
+    /// Whether it is unfinished or a dead letter, and a graceful cancel was requested.
+    pub cancel_requested: Option<bool>,
+    /// How often the flow of an unfinished job or a dead letter has restarted.
+    pub restarts: Option<u64>,
     pub _extensible: (),
 }
 
@@ -946,53 +950,65 @@ impl Record for QueueJobRecord {
         w.field("progress", "queue_progress_bytes_max").text(&self.progress, bounds::QUEUE_PROGRESS_BYTES_MAX, false);
         w.field("result", "queue_result_bytes_max").blob(&self.result, bounds::QUEUE_RESULT_BYTES_MAX, false);
         w.flag(self.result_dropped);
-        if self.parent.is_some() || self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() {
+        if self.parent.is_some() || self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() || self.cancel_requested.is_some() || self.restarts.is_some() {
             w.flag(self.parent.is_some());
         }
         if let Some(v) = &self.parent {
             v.write(w);
         }
-        if self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() {
+        if self.depth.is_some() || self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() || self.cancel_requested.is_some() || self.restarts.is_some() {
             w.flag(self.depth.is_some());
         }
         if let Some(v) = &self.depth {
             w.field("depth", "").u32(*v);
         }
-        if self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() {
+        if self.awaited_step.is_some() || self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() || self.cancel_requested.is_some() || self.restarts.is_some() {
             w.flag(self.awaited_step.is_some());
         }
         if let Some(v) = &self.awaited_step {
             w.field("awaited_step", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
-        if self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() {
+        if self.waits.is_some() || self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() || self.cancel_requested.is_some() || self.restarts.is_some() {
             w.flag(self.waits.is_some());
         }
         if let Some(v) = &self.waits {
             w.list_field("waits", "queue_wait_causes_max", "queue_waits_bytes_max").list(Ends::Count(32), v, bounds::QUEUE_WAIT_CAUSES_MAX, bounds::QUEUE_WAITS_BYTES_MAX, |w, v| v.write(w));
         }
-        if self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() {
+        if self.superseded.is_some() || self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() || self.cancel_requested.is_some() || self.restarts.is_some() {
             w.flag(self.superseded.is_some());
         }
         if let Some(v) = &self.superseded {
             w.flag(*v);
         }
-        if self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() {
+        if self.history_kept.is_some() || self.history_dropped.is_some() || self.result_file.is_some() || self.cancel_requested.is_some() || self.restarts.is_some() {
             w.flag(self.history_kept.is_some());
         }
         if let Some(v) = &self.history_kept {
             w.flag(*v);
         }
-        if self.history_dropped.is_some() || self.result_file.is_some() {
+        if self.history_dropped.is_some() || self.result_file.is_some() || self.cancel_requested.is_some() || self.restarts.is_some() {
             w.flag(self.history_dropped.is_some());
         }
         if let Some(v) = &self.history_dropped {
             w.flag(*v);
         }
-        if self.result_file.is_some() {
+        if self.result_file.is_some() || self.cancel_requested.is_some() || self.restarts.is_some() {
             w.flag(self.result_file.is_some());
         }
         if let Some(v) = &self.result_file {
             v.write(w);
+        }
+        if self.cancel_requested.is_some() || self.restarts.is_some() {
+            w.flag(self.cancel_requested.is_some());
+        }
+        if let Some(v) = &self.cancel_requested {
+            w.flag(*v);
+        }
+        if self.restarts.is_some() {
+            w.flag(self.restarts.is_some());
+        }
+        if let Some(v) = &self.restarts {
+            w.field("restarts", "").u64(*v);
         }
     }
 
@@ -1020,7 +1036,9 @@ impl Record for QueueJobRecord {
         let history_kept = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let history_dropped = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let result_file = if r.more() && r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
-        Ok(Self { id, state, attempts, max_attempts, priority, group, unique, sent_at, ready_at, expires_at, finished_at, last_error, progress, result, result_dropped, parent, depth, awaited_step, waits, superseded, history_kept, history_dropped, result_file, _extensible: () })
+        let cancel_requested = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        let restarts = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        Ok(Self { id, state, attempts, max_attempts, priority, group, unique, sent_at, ready_at, expires_at, finished_at, last_error, progress, result, result_dropped, parent, depth, awaited_step, waits, superseded, history_kept, history_dropped, result_file, cancel_requested, restarts, _extensible: () })
     }
 }
 
@@ -1264,6 +1282,8 @@ pub struct QueueStep {
     pub call: Option<QueueStepCall>,
     /// The journal's entry for the call that has waited for it. It is listed only with scope_token.
     pub wait_call: Option<QueueStepCall>,
+    /// Whether a graceful cancel has ended it.
+    pub cancelled: Option<bool>,
     pub _extensible: (),
 }
 
@@ -1310,7 +1330,7 @@ impl Record for QueueStep {
         let failed = r.u32()?;
         let deadline = if r.flag()? { Some(r.u64()?) } else { None };
         let value = if r.flag()? { Some(r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?) } else { None };
-        Ok(Self { name, state, timed_out, awaited, allow_failure, jobs, completed, failed, deadline, value, closed: None, failure: None, any: None, created_at: None, done_at: None, value_file: None, call: None, wait_call: None, _extensible: () })
+        Ok(Self { name, state, timed_out, awaited, allow_failure, jobs, completed, failed, deadline, value, closed: None, failure: None, any: None, created_at: None, done_at: None, value_file: None, call: None, wait_call: None, cancelled: None, _extensible: () })
     }
 }
 
@@ -1449,6 +1469,29 @@ impl Record for QueueStepJob {
         let result = r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?;
         let last_error = r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?;
         Ok(Self { route, id, state, result, last_error, result_file: None, _extensible: () })
+    }
+}
+
+/// A step whose jobs a reply lists.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueStepSize {
+    /// Its name; at most queue_step_name_bytes_max bytes.
+    pub name: String,
+    /// How many jobs it has.
+    pub jobs: u32,
+    pub _extensible: (),
+}
+
+impl Record for QueueStepSize {
+    fn write(&self, w: &mut Writer) {
+        w.field("name", "queue_step_name_bytes_max").text(&self.name, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
+        w.field("jobs", "").u32(self.jobs);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let name = r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?;
+        let jobs = r.u32()?;
+        Ok(Self { name, jobs, _extensible: () })
     }
 }
 
@@ -1986,6 +2029,8 @@ pub struct QueueStepFlowJournal {
     pub call: Option<QueueStepCall>,
     /// The journal's entry for the call that has waited for it. It is listed only with scope_token.
     pub wait_call: Option<QueueStepCall>,
+    /// Whether a graceful cancel has ended it.
+    pub cancelled: Option<bool>,
     pub _extensible: (),
 }
 
@@ -2000,13 +2045,18 @@ impl Record for QueueStepFlowJournal {
         if let Some(v) = &self.wait_call {
             v.write(w);
         }
+        w.flag(self.cancelled.is_some());
+        if let Some(v) = &self.cancelled {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let index = r.u32()?;
         let call = if r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
         let wait_call = if r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
-        Ok(Self { index, call, wait_call, _extensible: () })
+        let cancelled = if r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { index, call, wait_call, cancelled, _extensible: () })
     }
 }
 
@@ -3113,7 +3163,7 @@ impl Record for QueuePeekReply {
 }
 
 /// Remove a message that is waiting, or with force one that is reserved.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueRemoveRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -3126,6 +3176,9 @@ pub struct QueueRemoveRequest {
     /// Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also
     /// applies to a job that is already cancelled, and without force to one whose worker's session has ended.
     pub free_slot: Option<bool>,
+    /// Let the job's flow clean up, children first, and return once that request is durable. It applies to a job in any
+    /// state, and excludes the other options. A second request changes nothing.
+    pub graceful: Option<bool>,
     pub _extensible: (),
 }
 
@@ -3133,16 +3186,22 @@ impl Record for QueueRemoveRequest {
     fn write(&self, w: &mut Writer) {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("message_id", "").u64(self.message_id);
-        if self.force.is_some() || self.free_slot.is_some() {
+        if self.force.is_some() || self.free_slot.is_some() || self.graceful.is_some() {
             w.flag(self.force.is_some());
         }
         if let Some(v) = &self.force {
             w.flag(*v);
         }
-        if self.free_slot.is_some() {
+        if self.free_slot.is_some() || self.graceful.is_some() {
             w.flag(self.free_slot.is_some());
         }
         if let Some(v) = &self.free_slot {
+            w.flag(*v);
+        }
+        if self.graceful.is_some() {
+            w.flag(self.graceful.is_some());
+        }
+        if let Some(v) = &self.graceful {
             w.flag(*v);
         }
     }
@@ -3152,12 +3211,13 @@ impl Record for QueueRemoveRequest {
         let message_id = r.u64()?;
         let force = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let free_slot = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { route, message_id, force, free_slot, _extensible: () })
+        let graceful = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, message_id, force, free_slot, graceful, _extensible: () })
     }
 }
 
 /// Remove a message that is waiting, or with force one that is reserved.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueRemoveReply {
     pub _extensible: (),
@@ -4190,7 +4250,7 @@ impl Record for QueueCancelGroupReply {
 }
 
 /// Change when a waiting job becomes ready.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueRescheduleRequest {
     /// The queue; at most route_bytes_max bytes.
@@ -4206,6 +4266,8 @@ pub struct QueueRescheduleRequest {
     /// Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect.
     /// A suspended job or a dead letter stays as it is otherwise.
     pub forget_journal: Option<bool>,
+    /// For tests. Move the job's clock forward by the time that is skipped.
+    pub advance_clock: Option<bool>,
     pub _extensible: (),
 }
 
@@ -4221,16 +4283,22 @@ impl Record for QueueRescheduleRequest {
         if let Some(v) = &self.run_at {
             w.field("run_at", "").u64(*v);
         }
-        if self.end_wait.is_some() || self.forget_journal.is_some() {
+        if self.end_wait.is_some() || self.forget_journal.is_some() || self.advance_clock.is_some() {
             w.flag(self.end_wait.is_some());
         }
         if let Some(v) = &self.end_wait {
             w.flag(*v);
         }
-        if self.forget_journal.is_some() {
+        if self.forget_journal.is_some() || self.advance_clock.is_some() {
             w.flag(self.forget_journal.is_some());
         }
         if let Some(v) = &self.forget_journal {
+            w.flag(*v);
+        }
+        if self.advance_clock.is_some() {
+            w.flag(self.advance_clock.is_some());
+        }
+        if let Some(v) = &self.advance_clock {
             w.flag(*v);
         }
     }
@@ -4242,12 +4310,13 @@ impl Record for QueueRescheduleRequest {
         let run_at = if r.flag()? { Some(r.u64()?) } else { None };
         let end_wait = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let forget_journal = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { route, message_id, delay, run_at, end_wait, forget_journal, _extensible: () })
+        let advance_clock = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, message_id, delay, run_at, end_wait, forget_journal, advance_clock, _extensible: () })
     }
 }
 
 /// Change when a waiting job becomes ready.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueRescheduleReply {
     pub _extensible: (),
@@ -4593,6 +4662,9 @@ pub struct QueueSetStepRequest {
     pub value_file: Option<QueueValueFile>,
     /// For the scope flow. The call's entry in the journal, in case a failover has lost it.
     pub call: Option<QueueStepCall>,
+    /// For the scope flow. The generation that its listing has shown, so that a value from before a restart is
+    /// rejected.
+    pub generation: Option<u64>,
     pub _extensible: (),
 }
 
@@ -4602,17 +4674,23 @@ impl Record for QueueSetStepRequest {
         w.field("message_id", "").u64(self.message_id);
         w.field("name", "queue_step_name_bytes_max").text(&self.name, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         w.field("value", "queue_result_bytes_max").blob(&self.value, bounds::QUEUE_RESULT_BYTES_MAX, false);
-        if self.value_file.is_some() || self.call.is_some() {
+        if self.value_file.is_some() || self.call.is_some() || self.generation.is_some() {
             w.flag(self.value_file.is_some());
         }
         if let Some(v) = &self.value_file {
             v.write(w);
         }
-        if self.call.is_some() {
+        if self.call.is_some() || self.generation.is_some() {
             w.flag(self.call.is_some());
         }
         if let Some(v) = &self.call {
             v.write(w);
+        }
+        if self.generation.is_some() {
+            w.flag(self.generation.is_some());
+        }
+        if let Some(v) = &self.generation {
+            w.field("generation", "").u64(*v);
         }
     }
 
@@ -4623,7 +4701,8 @@ impl Record for QueueSetStepRequest {
         let value = r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?;
         let value_file = if r.more() && r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
         let call = if r.more() && r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
-        Ok(Self { route, message_id, name, value, value_file, call, _extensible: () })
+        let generation = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        Ok(Self { route, message_id, name, value, value_file, call, generation, _extensible: () })
     }
 }
 
@@ -4667,7 +4746,7 @@ impl Record for QueueSetStepReply {
 }
 
 /// Return a step that is done, or else end the reservation and suspend the job until it is.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueAwaitStepRequest {
     /// The job's queue; at most route_bytes_max bytes.
@@ -4679,7 +4758,7 @@ pub struct QueueAwaitStepRequest {
     /// The name of the step. It is not empty; at most queue_step_name_bytes_max bytes.
     pub name: String,
     /// How long from now the step times out. Only the first timeout of a step counts; in milliseconds, at most
-    /// queue_retry_delay_ms_max.
+    /// queue_flow_wait_ms_max.
     pub timeout: Option<u64>,
     /// Other steps of the job. This step is done when one of them is not open, and its value is that step's name; at
     /// most queue_any_steps_max items, at most queue_any_bytes_max bytes.
@@ -4688,6 +4767,11 @@ pub struct QueueAwaitStepRequest {
     pub reset_attempts: Option<bool>,
     /// For the scope flow. The wait's entry in the journal.
     pub call: Option<QueueStepCall>,
+    /// When the step times out, on the job's clock, instead of a timeout. A time in the past means now.
+    pub until: Option<u64>,
+    /// For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait;
+    /// in milliseconds, at most queue_flow_wait_ms_max.
+    pub stay: Option<u64>,
     pub _extensible: (),
 }
 
@@ -4699,25 +4783,37 @@ impl Record for QueueAwaitStepRequest {
         w.field("name", "queue_step_name_bytes_max").text(&self.name, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         w.flag(self.timeout.is_some());
         if let Some(v) = &self.timeout {
-            w.field("timeout", "queue_retry_delay_ms_max").ranged(*v, 0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into());
+            w.field("timeout", "queue_flow_wait_ms_max").ranged(*v, 0, bounds::QUEUE_FLOW_WAIT_MS_MAX.into());
         }
-        if self.any.is_some() || self.reset_attempts.is_some() || self.call.is_some() {
+        if self.any.is_some() || self.reset_attempts.is_some() || self.call.is_some() || self.until.is_some() || self.stay.is_some() {
             w.flag(self.any.is_some());
         }
         if let Some(v) = &self.any {
             w.list_field("any", "queue_any_steps_max", "queue_any_bytes_max").list(Ends::Count(32), v, bounds::QUEUE_ANY_STEPS_MAX, bounds::QUEUE_ANY_BYTES_MAX, |w, v| w.field("any", "queue_any_bytes_max").text(v, bounds::QUEUE_ANY_BYTES_MAX, false));
         }
-        if self.reset_attempts.is_some() || self.call.is_some() {
+        if self.reset_attempts.is_some() || self.call.is_some() || self.until.is_some() || self.stay.is_some() {
             w.flag(self.reset_attempts.is_some());
         }
         if let Some(v) = &self.reset_attempts {
             w.flag(*v);
         }
-        if self.call.is_some() {
+        if self.call.is_some() || self.until.is_some() || self.stay.is_some() {
             w.flag(self.call.is_some());
         }
         if let Some(v) = &self.call {
             v.write(w);
+        }
+        if self.until.is_some() || self.stay.is_some() {
+            w.flag(self.until.is_some());
+        }
+        if let Some(v) = &self.until {
+            w.field("until", "").u64(*v);
+        }
+        if self.stay.is_some() {
+            w.flag(self.stay.is_some());
+        }
+        if let Some(v) = &self.stay {
+            w.field("stay", "queue_flow_wait_ms_max").ranged(*v, 0, bounds::QUEUE_FLOW_WAIT_MS_MAX.into());
         }
     }
 
@@ -4726,16 +4822,18 @@ impl Record for QueueAwaitStepRequest {
         let message_id = r.u64()?;
         let token = r.u64()?;
         let name = r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?;
-        let timeout = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into())?) } else { None };
+        let timeout = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_FLOW_WAIT_MS_MAX.into())?) } else { None };
         let any = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 4, bounds::QUEUE_ANY_STEPS_MAX, bounds::QUEUE_ANY_BYTES_MAX, |r| r.text(bounds::QUEUE_ANY_BYTES_MAX, false))?) } else { None };
         let reset_attempts = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let call = if r.more() && r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
-        Ok(Self { route, message_id, token, name, timeout, any, reset_attempts, call, _extensible: () })
+        let until = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        let stay = if r.more() && r.flag()? { Some(r.ranged(0, bounds::QUEUE_FLOW_WAIT_MS_MAX.into())?) } else { None };
+        Ok(Self { route, message_id, token, name, timeout, any, reset_attempts, call, until, stay, _extensible: () })
     }
 }
 
 /// Return a step that is done, or else end the reservation and suspend the job until it is.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueAwaitStepReply {
     /// Whether the handler continues.
@@ -4744,6 +4842,8 @@ pub struct QueueAwaitStepReply {
     pub value: Vec<u8>,
     /// A value above queue_result_bytes_max, in place of value.
     pub value_file: Option<QueueValueFile>,
+    /// Whether the run has stayed through a suspension, so that this reply is a new delivery with the same token.
+    pub stayed: Option<bool>,
     pub _extensible: (),
 }
 
@@ -4752,11 +4852,17 @@ impl Record for QueueAwaitStepReply {
         w.u8(0);
         w.field("state", "").known(self.state);
         w.field("value", "queue_result_bytes_max").blob(&self.value, bounds::QUEUE_RESULT_BYTES_MAX, false);
-        if self.value_file.is_some() {
+        if self.value_file.is_some() || self.stayed.is_some() {
             w.flag(self.value_file.is_some());
         }
         if let Some(v) = &self.value_file {
             v.write(w);
+        }
+        if self.stayed.is_some() {
+            w.flag(self.stayed.is_some());
+        }
+        if let Some(v) = &self.stayed {
+            w.flag(*v);
         }
     }
 
@@ -4765,12 +4871,13 @@ impl Record for QueueAwaitStepReply {
         let state = r.known()?;
         let value = r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?;
         let value_file = if r.more() && r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
-        Ok(Self { state, value, value_file, _extensible: () })
+        let stayed = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { state, value, value_file, stayed, _extensible: () })
     }
 }
 
 /// Read one page of a job's steps.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueStepsRequest {
     /// The job's queue; at most route_bytes_max bytes.
@@ -4791,6 +4898,10 @@ pub struct QueueStepsRequest {
     /// For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to
     /// begin.
     pub call: Option<QueueStepCall>,
+    /// With name and scope_token. The step's function begins even if a graceful cancel was requested.
+    pub shield: Option<bool>,
+    /// For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over.
+    pub stopping: Option<bool>,
     pub _extensible: (),
 }
 
@@ -4806,29 +4917,41 @@ impl Record for QueueStepsRequest {
         if let Some(v) = &self.after {
             w.field("after", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
-        if self.finished.is_some() || self.omit_values.is_some() || self.scope_token.is_some() || self.call.is_some() {
+        if self.finished.is_some() || self.omit_values.is_some() || self.scope_token.is_some() || self.call.is_some() || self.shield.is_some() || self.stopping.is_some() {
             w.flag(self.finished.is_some());
         }
         if let Some(v) = &self.finished {
             w.flag(*v);
         }
-        if self.omit_values.is_some() || self.scope_token.is_some() || self.call.is_some() {
+        if self.omit_values.is_some() || self.scope_token.is_some() || self.call.is_some() || self.shield.is_some() || self.stopping.is_some() {
             w.flag(self.omit_values.is_some());
         }
         if let Some(v) = &self.omit_values {
             w.flag(*v);
         }
-        if self.scope_token.is_some() || self.call.is_some() {
+        if self.scope_token.is_some() || self.call.is_some() || self.shield.is_some() || self.stopping.is_some() {
             w.flag(self.scope_token.is_some());
         }
         if let Some(v) = &self.scope_token {
             w.field("scope_token", "").u64(*v);
         }
-        if self.call.is_some() {
+        if self.call.is_some() || self.shield.is_some() || self.stopping.is_some() {
             w.flag(self.call.is_some());
         }
         if let Some(v) = &self.call {
             v.write(w);
+        }
+        if self.shield.is_some() || self.stopping.is_some() {
+            w.flag(self.shield.is_some());
+        }
+        if let Some(v) = &self.shield {
+            w.flag(*v);
+        }
+        if self.stopping.is_some() {
+            w.flag(self.stopping.is_some());
+        }
+        if let Some(v) = &self.stopping {
+            w.flag(*v);
         }
     }
 
@@ -4841,12 +4964,14 @@ impl Record for QueueStepsRequest {
         let omit_values = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let scope_token = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
         let call = if r.more() && r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
-        Ok(Self { route, message_id, name, after, finished, omit_values, scope_token, call, _extensible: () })
+        let shield = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        let stopping = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, message_id, name, after, finished, omit_values, scope_token, call, shield, stopping, _extensible: () })
     }
 }
 
 /// Read one page of a job's steps.
-/// Rules.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueStepsReply {
     /// Where the next page starts, if there is one; at most queue_step_name_bytes_max bytes.
@@ -4855,6 +4980,12 @@ pub struct QueueStepsReply {
     pub steps: Vec<QueueStep>,
     /// With scope_token. How much longer than usual this run waits for the calls in the journal; in milliseconds.
     pub extra_patience: Option<u64>,
+    /// With scope_token. One more than the number of the flow's restarts.
+    pub generation: Option<u64>,
+    /// With name and scope_token. The time on the job's clock.
+    pub clock: Option<u64>,
+    /// With stopping. The function must not begin, and the worker releases the job.
+    pub hand_over: Option<bool>,
     pub _extensible: (),
 }
 
@@ -4869,23 +5000,41 @@ impl Record for QueueStepsReply {
             w.field("next", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
         w.list_field("steps", "queue_batch_max", "reply_value_max").list(Ends::Count(32), &self.steps, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
-        if carrier_steps_flow_scope.is_some() || carrier_steps_job_history.is_some() || self.extra_patience.is_some() || carrier_steps_flow_journal.is_some() {
+        if carrier_steps_flow_scope.is_some() || carrier_steps_job_history.is_some() || self.extra_patience.is_some() || self.generation.is_some() || self.clock.is_some() || self.hand_over.is_some() || carrier_steps_flow_journal.is_some() {
             w.flag(carrier_steps_flow_scope.is_some());
         }
         if let Some(v) = &carrier_steps_flow_scope {
             w.list_field("steps_flow_scope", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
         }
-        if carrier_steps_job_history.is_some() || self.extra_patience.is_some() || carrier_steps_flow_journal.is_some() {
+        if carrier_steps_job_history.is_some() || self.extra_patience.is_some() || self.generation.is_some() || self.clock.is_some() || self.hand_over.is_some() || carrier_steps_flow_journal.is_some() {
             w.flag(carrier_steps_job_history.is_some());
         }
         if let Some(v) = &carrier_steps_job_history {
             w.list_field("steps_job_history", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
         }
-        if self.extra_patience.is_some() || carrier_steps_flow_journal.is_some() {
+        if self.extra_patience.is_some() || self.generation.is_some() || self.clock.is_some() || self.hand_over.is_some() || carrier_steps_flow_journal.is_some() {
             w.flag(self.extra_patience.is_some());
         }
         if let Some(v) = &self.extra_patience {
             w.field("extra_patience", "").u64(*v);
+        }
+        if self.generation.is_some() || self.clock.is_some() || self.hand_over.is_some() || carrier_steps_flow_journal.is_some() {
+            w.flag(self.generation.is_some());
+        }
+        if let Some(v) = &self.generation {
+            w.field("generation", "").u64(*v);
+        }
+        if self.clock.is_some() || self.hand_over.is_some() || carrier_steps_flow_journal.is_some() {
+            w.flag(self.clock.is_some());
+        }
+        if let Some(v) = &self.clock {
+            w.field("clock", "").u64(*v);
+        }
+        if self.hand_over.is_some() || carrier_steps_flow_journal.is_some() {
+            w.flag(self.hand_over.is_some());
+        }
+        if let Some(v) = &self.hand_over {
+            w.flag(*v);
         }
         if carrier_steps_flow_journal.is_some() {
             w.flag(carrier_steps_flow_journal.is_some());
@@ -4906,10 +5055,13 @@ impl Record for QueueStepsReply {
             r.carrier(&mut steps, |r| r.list(Ends::Count(32), 7, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepJobHistory::read(r)))?;
         }
         let extra_patience = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        let generation = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        let clock = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
+        let hand_over = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         if r.more() && r.flag()? {
-            r.carrier(&mut steps, |r| r.list(Ends::Count(32), 6, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepFlowJournal::read(r)))?;
+            r.carrier(&mut steps, |r| r.list(Ends::Count(32), 7, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepFlowJournal::read(r)))?;
         }
-        Ok(Self { next, steps, extra_patience, _extensible: () })
+        Ok(Self { next, steps, extra_patience, generation, clock, hand_over, _extensible: () })
     }
 }
 
@@ -5033,7 +5185,7 @@ impl Record for QueueClosingReply {
 }
 
 /// Store the failure of a step's function as its result, unless it has one.
-/// Rules: Q-160.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueFailStepRequest {
     /// The job's queue; at most route_bytes_max bytes.
@@ -5056,6 +5208,8 @@ pub struct QueueFailStepRequest {
     pub trace: Option<String>,
     /// For the scope flow. The call's entry in the journal, in case a failover has lost it.
     pub call: Option<QueueStepCall>,
+    /// The failure is the job's graceful cancel. The steps that begin afterwards are its clean-up.
+    pub cancelled: Option<bool>,
     pub _extensible: (),
 }
 
@@ -5070,23 +5224,29 @@ impl Record for QueueFailStepRequest {
         if let Some(v) = &self.follows {
             w.field("follows", "queue_step_name_bytes_max").text(v, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
         }
-        if self.causes.is_some() || self.trace.is_some() || self.call.is_some() {
+        if self.causes.is_some() || self.trace.is_some() || self.call.is_some() || self.cancelled.is_some() {
             w.flag(self.causes.is_some());
         }
         if let Some(v) = &self.causes {
             w.field("causes", "queue_reason_bytes_max").text(v, bounds::QUEUE_REASON_BYTES_MAX, false);
         }
-        if self.trace.is_some() || self.call.is_some() {
+        if self.trace.is_some() || self.call.is_some() || self.cancelled.is_some() {
             w.flag(self.trace.is_some());
         }
         if let Some(v) = &self.trace {
             w.field("trace", "queue_trace_bytes_max").text(v, bounds::QUEUE_TRACE_BYTES_MAX, false);
         }
-        if self.call.is_some() {
+        if self.call.is_some() || self.cancelled.is_some() {
             w.flag(self.call.is_some());
         }
         if let Some(v) = &self.call {
             v.write(w);
+        }
+        if self.cancelled.is_some() {
+            w.flag(self.cancelled.is_some());
+        }
+        if let Some(v) = &self.cancelled {
+            w.flag(*v);
         }
     }
 
@@ -5100,12 +5260,13 @@ impl Record for QueueFailStepRequest {
         let causes = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
         let trace = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_TRACE_BYTES_MAX, false)?) } else { None };
         let call = if r.more() && r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
-        Ok(Self { route, message_id, token, name, failure, follows, causes, trace, call, _extensible: () })
+        let cancelled = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, message_id, token, name, failure, follows, causes, trace, call, cancelled, _extensible: () })
     }
 }
 
 /// Store the failure of a step's function as its result, unless it has one.
-/// Rules: Q-160.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueFailStepReply {
     /// Whether the step has this failure. Otherwise it has another result, and the handler must not act on this one.
@@ -5127,7 +5288,7 @@ impl Record for QueueFailStepReply {
 }
 
 /// Give a value to a job's next wait with a name.
-/// Rules: Q-161.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueSignalRequest {
     /// The job's queue; at most route_bytes_max bytes.
@@ -5143,6 +5304,9 @@ pub struct QueueSignalRequest {
     pub key: Option<String>,
     /// A value above queue_result_bytes_max, in place of value.
     pub value_file: Option<QueueValueFile>,
+    /// The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with
+    /// queue.wait_ended if that wait has timed out, was cancelled or has another signal.
+    pub exact: Option<bool>,
     pub _extensible: (),
 }
 
@@ -5156,11 +5320,17 @@ impl Record for QueueSignalRequest {
         if let Some(v) = &self.key {
             w.field("key", "queue_key_bytes_max").text(v, bounds::QUEUE_KEY_BYTES_MAX, false);
         }
-        if self.value_file.is_some() {
+        if self.value_file.is_some() || self.exact.is_some() {
             w.flag(self.value_file.is_some());
         }
         if let Some(v) = &self.value_file {
             v.write(w);
+        }
+        if self.exact.is_some() {
+            w.flag(self.exact.is_some());
+        }
+        if let Some(v) = &self.exact {
+            w.flag(*v);
         }
     }
 
@@ -5171,12 +5341,13 @@ impl Record for QueueSignalRequest {
         let value = r.blob(bounds::QUEUE_RESULT_BYTES_MAX, false)?;
         let key = if r.flag()? { Some(r.text(bounds::QUEUE_KEY_BYTES_MAX, false)?) } else { None };
         let value_file = if r.more() && r.flag()? { Some(QueueValueFile::read(r)?) } else { None };
-        Ok(Self { route, message_id, name, value, key, value_file, _extensible: () })
+        let exact = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, message_id, name, value, key, value_file, exact, _extensible: () })
     }
 }
 
 /// Give a value to a job's next wait with a name.
-/// Rules: Q-161.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueSignalReply {
     /// The step that has the signal, such as paid or paid#2; at most queue_step_name_bytes_max bytes.
@@ -5442,6 +5613,128 @@ impl Record for QueueRerunReply {
     }
 }
 
+/// End a reservation, and let the job's flow begin again with a new body and without its steps.
+/// Rules.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueRestartRequest {
+    /// The job's queue; at most route_bytes_max bytes.
+    pub route: String,
+    /// The ID of the job.
+    pub message_id: u64,
+    /// The reservation.
+    pub token: u64,
+    /// The job's new body; at most record_value_max bytes.
+    pub body: Vec<u8>,
+    /// The generation that a listing of the steps has shown. With it, the request is safe to resend.
+    pub generation: Option<u64>,
+    pub _extensible: (),
+}
+
+impl Record for QueueRestartRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("message_id", "").u64(self.message_id);
+        w.field("token", "").u64(self.token);
+        w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
+        w.flag(self.generation.is_some());
+        if let Some(v) = &self.generation {
+            w.field("generation", "").u64(*v);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let message_id = r.u64()?;
+        let token = r.u64()?;
+        let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        let generation = if r.flag()? { Some(r.u64()?) } else { None };
+        Ok(Self { route, message_id, token, body, generation, _extensible: () })
+    }
+}
+
+/// End a reservation, and let the job's flow begin again with a new body and without its steps.
+/// Rules.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueRestartReply {
+    pub _extensible: (),
+}
+
+impl Record for QueueRestartReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        Ok(Self { _extensible: () })
+    }
+}
+
+/// Read the jobs of a closed step and of those after it, so that a replay need not ask for each.
+/// Rules: Q-252.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueStepResultsRequest {
+    /// The job's queue; at most route_bytes_max bytes.
+    pub route: String,
+    /// The ID of the job.
+    pub message_id: u64,
+    /// The name of the first step. It is not empty; at most queue_step_name_bytes_max bytes.
+    pub name: String,
+    pub _extensible: (),
+}
+
+impl Record for QueueStepResultsRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("message_id", "").u64(self.message_id);
+        w.field("name", "queue_step_name_bytes_max").text(&self.name, bounds::QUEUE_STEP_NAME_BYTES_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let message_id = r.u64()?;
+        let name = r.text(bounds::QUEUE_STEP_NAME_BYTES_MAX, false)?;
+        Ok(Self { route, message_id, name, _extensible: () })
+    }
+}
+
+/// Read the jobs of a closed step and of those after it, so that a replay need not ask for each.
+/// Rules: Q-252.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct QueueStepResultsReply {
+    /// The steps whose jobs all fit the reply. The named one may be missing; at most queue_batch_max items, at most
+    /// queue_any_bytes_max bytes.
+    pub steps: Vec<QueueStepSize>,
+    /// Their jobs, one step after another; at most queue_batch_max items, at most reply_value_max bytes.
+    pub jobs: Vec<QueueStepJob>,
+    pub _extensible: (),
+}
+
+impl Record for QueueStepResultsReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        let carrier_jobs_job_history = QueueStepJobJobHistory::carrier(&self.jobs);
+        w.list_field("steps", "queue_batch_max", "queue_any_bytes_max").list(Ends::Count(32), &self.steps, bounds::QUEUE_BATCH_MAX, bounds::QUEUE_ANY_BYTES_MAX, |w, v| v.write(w));
+        w.list_field("jobs", "queue_batch_max", "reply_value_max").list(Ends::Count(32), &self.jobs, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        if carrier_jobs_job_history.is_some() {
+            w.flag(carrier_jobs_job_history.is_some());
+        }
+        if let Some(v) = &carrier_jobs_job_history {
+            w.list_field("jobs_job_history", "queue_batch_max", "reply_value_max").list(Ends::Count(32), v, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let steps = r.list(Ends::Count(32), 8, bounds::QUEUE_BATCH_MAX, bounds::QUEUE_ANY_BYTES_MAX, |r| QueueStepSize::read(r))?;
+        let mut jobs = r.list(Ends::Count(32), 21, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepJob::read(r))?;
+        if r.more() && r.flag()? {
+            r.carrier(&mut jobs, |r| r.list(Ends::Count(32), 5, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueStepJobJobHistory::read(r)))?;
+        }
+        Ok(Self { steps, jobs, _extensible: () })
+    }
+}
+
 /// A message has become ready.
 /// Rules: Q-19.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -5483,23 +5776,31 @@ impl Message for QueueNotify {
 }
 
 /// Jobs that the session has reserved were cancelled, purged or paused.
-/// Rules: Q-79.
+/// Rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueRecall {
     /// Their IDs; at most queue_batch_max items.
     pub message_ids: Vec<u64>,
     /// They are only paused: release those that have not started, and let the others run.
     pub paused: Option<bool>,
+    /// They have a graceful cancel: release those that have not started, and cancel the running steps of the others.
+    pub graceful: Option<bool>,
     pub _extensible: (),
 }
 
 impl Record for QueueRecall {
     fn write(&self, w: &mut Writer) {
         w.field("message_ids", "queue_batch_max").list(Ends::Count(32), &self.message_ids, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |w, v| w.field("message_ids", "").u64(*v));
-        if self.paused.is_some() {
+        if self.paused.is_some() || self.graceful.is_some() {
             w.flag(self.paused.is_some());
         }
         if let Some(v) = &self.paused {
+            w.flag(*v);
+        }
+        if self.graceful.is_some() {
+            w.flag(self.graceful.is_some());
+        }
+        if let Some(v) = &self.graceful {
             w.flag(*v);
         }
     }
@@ -5507,7 +5808,8 @@ impl Record for QueueRecall {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let message_ids = r.list(Ends::Count(32), 8, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| r.u64())?;
         let paused = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { message_ids, paused, _extensible: () })
+        let graceful = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { message_ids, paused, graceful, _extensible: () })
     }
 }
 
@@ -5940,10 +6242,11 @@ impl Later for QueueStepFlowJournal {
 
     fn of(index: u32, item: &QueueStep) -> Option<Self> {
         match item {
-            v => (v.call.is_some() || v.wait_call.is_some()).then(|| Self {
+            v => (v.call.is_some() || v.wait_call.is_some() || v.cancelled.is_some()).then(|| Self {
                 index,
                 call: v.call.clone(),
                 wait_call: v.wait_call.clone(),
+                cancelled: v.cancelled.clone(),
                 ..Self::default()
             }),
         }
@@ -5958,6 +6261,7 @@ impl Later for QueueStepFlowJournal {
             v => {
                 v.call = self.call;
                 v.wait_call = self.wait_call;
+                v.cancelled = self.cancelled;
                 true
             }
         }
@@ -6459,6 +6763,7 @@ impl Request for QueueRemoveRequest {
         super::session::capability::JOBS
             | (if self.force.is_some() { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.free_slot.is_some() { super::session::capability::JOB_ENDINGS } else { 0 })
+            | (if self.graceful.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
     }
 }
 
@@ -6766,6 +7071,7 @@ impl Request for QueueRescheduleRequest {
         super::session::capability::JOB_STEERING
             | (if self.end_wait.is_some() { super::session::capability::FLOW_SCOPE } else { 0 })
             | (if self.forget_journal.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
+            | (if self.advance_clock.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
     }
 }
 
@@ -6929,6 +7235,7 @@ impl Request for QueueSetStepRequest {
     fn needs(&self) -> u64 {
         super::session::capability::FLOWS
             | (if self.call.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
+            | (if self.generation.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
             | (if self.value_file.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
@@ -6960,6 +7267,8 @@ impl Request for QueueAwaitStepRequest {
             | (if self.any.is_some() { super::session::capability::FLOW_SCOPE } else { 0 })
             | (if self.reset_attempts.is_some() { super::session::capability::FLOW_SCOPE } else { 0 })
             | (if self.call.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
+            | (if self.until.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
+            | (if self.stay.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
     }
 }
 
@@ -6987,6 +7296,8 @@ impl Request for QueueStepsRequest {
             | (if self.omit_values.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
             | (if self.scope_token.is_some() { super::session::capability::FLOW_SCOPE } else { 0 })
             | (if self.call.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
+            | (if self.shield.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
+            | (if self.stopping.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
     }
 }
 
@@ -7080,6 +7391,7 @@ impl Request for QueueSignalRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::FLOW_SCOPE
+            | (if self.exact.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
             | (if self.value_file.is_some() { super::session::capability::JOB_HISTORY } else { 0 })
     }
 }
@@ -7201,6 +7513,56 @@ impl Request for QueueRerunRequest {
 
 impl Operation for QueueRerunRequest {
     type Reply = QueueRerunReply;
+}
+
+impl Request for QueueRestartRequest {
+    const TYPE: u16 = 267;
+    const NAME: &str = "queue.restart";
+    const DOMAIN: &str = "queue";
+    const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        priority: true,
+        ..Traits::PLAIN
+    };
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::QUEUE, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::FLOW_JOURNAL
+    }
+}
+
+impl Operation for QueueRestartRequest {
+    type Reply = QueueRestartReply;
+}
+
+impl Request for QueueStepResultsRequest {
+    const TYPE: u16 = 268;
+    const NAME: &str = "queue.step_results";
+    const DOMAIN: &str = "queue";
+    const READ_ONLY: bool = true;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::QUEUE, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::FLOW_JOURNAL
+    }
+}
+
+impl Operation for QueueStepResultsRequest {
+    type Reply = QueueStepResultsReply;
 }
 
 impl Subscribe for QueueSubscribeRequest {

@@ -107,7 +107,8 @@ pub mod capability {
     /// The failures of a job, with their causes and stack traces, the times of steps, the history of finished jobs,
     /// running one again, and large values of steps, signals and results.
     pub const JOB_HISTORY: u64 = 1 << 42;
-    /// The journal of a flow's calls, and jobs that are delayed because a run has diverged from it.
+    /// The journal of a flow's calls, jobs that are delayed because a run has diverged from it, graceful cancels,
+    /// restarts, and runs that stay in their worker.
     pub const FLOW_JOURNAL: u64 = 1 << 43;
     pub static NAMES: &[(&str, u64)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS), ("token_refresh", TOKEN_REFRESH), ("job_control", JOB_CONTROL), ("stream_control", STREAM_CONTROL), ("kv_control", KV_CONTROL), ("call_headers", CALL_HEADERS), ("job_starts", JOB_STARTS), ("job_endings", JOB_ENDINGS), ("consumer_watch", CONSUMER_WATCH), ("kv_updates", KV_UPDATES), ("no_echo", NO_ECHO), ("job_steering", JOB_STEERING), ("flows", FLOWS), ("orderly_close", ORDERLY_CLOSE), ("flow_scope", FLOW_SCOPE), ("job_states", JOB_STATES), ("job_history", JOB_HISTORY), ("flow_journal", FLOW_JOURNAL)];
 }

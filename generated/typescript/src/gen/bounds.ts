@@ -771,6 +771,15 @@ export const queueWorkerPauseMsMax = 86400000;
 /** Steps, per job. */
 export const queueStepsMax = 1024;
 
+/** Ms, per a flow's wait. */
+export const queueFlowWaitMsMax = 3155760000000;
+
+/** Ms, per a flow's wait. */
+export const queueStayMs = 1000;
+
+/** Steps, per job. */
+export const queueStayStepsMin = 16;
+
 /** Bytes, per name of a step. */
 export const queueStepNameBytesMax = 128;
 

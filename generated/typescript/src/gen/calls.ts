@@ -80,7 +80,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return all;
   }
   if (name === 'queue.cancel') {
-    await $queue(client).cancel(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'force') ? { force: v['force'] === 'true' } : {}), ...(Object.hasOwn(v, 'free_slot') ? { freeSlot: v['free_slot'] === 'true' } : {}), signal });
+    await $queue(client).cancel(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'force') ? { force: v['force'] === 'true' } : {}), ...(Object.hasOwn(v, 'free_slot') ? { freeSlot: v['free_slot'] === 'true' } : {}), ...(Object.hasOwn(v, 'graceful') ? { graceful: v['graceful'] === 'true' } : {}), signal });
     return null;
   }
   if (name === 'queue.read_body') {
@@ -122,7 +122,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return String(r);
   }
   if (name === 'queue.reschedule') {
-    await $queue(client).reschedule(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'delay') ? { delayMs: Number(v['delay']) } : {}), ...(Object.hasOwn(v, 'run_at') ? { runAt: new Date(Number(v['run_at'])) } : {}), ...(Object.hasOwn(v, 'end_wait') ? { endWait: v['end_wait'] === 'true' } : {}), ...(Object.hasOwn(v, 'forget_journal') ? { forgetJournal: v['forget_journal'] === 'true' } : {}), signal });
+    await $queue(client).reschedule(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'delay') ? { delayMs: Number(v['delay']) } : {}), ...(Object.hasOwn(v, 'run_at') ? { runAt: new Date(Number(v['run_at'])) } : {}), ...(Object.hasOwn(v, 'end_wait') ? { endWait: v['end_wait'] === 'true' } : {}), ...(Object.hasOwn(v, 'forget_journal') ? { forgetJournal: v['forget_journal'] === 'true' } : {}), ...(Object.hasOwn(v, 'advance_clock') ? { advanceClock: v['advance_clock'] === 'true' } : {}), signal });
     return null;
   }
   if (name === 'queue.set_priority') {
@@ -149,14 +149,14 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return showQueueStoppedGroups(await $queue(client).stoppedGroups(v['route'] as string, { signal }));
   }
   if (name === 'queue.set_step') {
-    return showQueueStepValue(await $queue(client).setStep(v['route'] as string, BigInt(String(v['message_id'])), v['name'] as string, new TextEncoder().encode(String(v['value'])), { ...(Object.hasOwn(v, 'call') ? { call: parseQueueStepCall(v['call'] as Values) } : {}), signal }));
+    return showQueueStepValue(await $queue(client).setStep(v['route'] as string, BigInt(String(v['message_id'])), v['name'] as string, new TextEncoder().encode(String(v['value'])), { ...(Object.hasOwn(v, 'call') ? { call: parseQueueStepCall(v['call'] as Values) } : {}), ...(Object.hasOwn(v, 'generation') ? { generation: BigInt(String(v['generation'])) } : {}), signal }));
   }
   if (name === 'queue.await_step') {
-    return showQueueAwaitedStep(await $queue(client).awaitStep(v['route'] as string, BigInt(String(v['message_id'])), BigInt(String(v['token'])), v['name'] as string, { ...(Object.hasOwn(v, 'timeout') ? { timeoutMs: Number(v['timeout']) } : {}), ...(Object.hasOwn(v, 'any') ? { any: (v['any'] as unknown[]).map((one) => one as string) } : {}), ...(Object.hasOwn(v, 'reset_attempts') ? { resetAttempts: v['reset_attempts'] === 'true' } : {}), ...(Object.hasOwn(v, 'call') ? { call: parseQueueStepCall(v['call'] as Values) } : {}), signal }));
+    return showQueueAwaitedStep(await $queue(client).awaitStep(v['route'] as string, BigInt(String(v['message_id'])), BigInt(String(v['token'])), v['name'] as string, { ...(Object.hasOwn(v, 'timeout') ? { timeoutMs: Number(v['timeout']) } : {}), ...(Object.hasOwn(v, 'any') ? { any: (v['any'] as unknown[]).map((one) => one as string) } : {}), ...(Object.hasOwn(v, 'reset_attempts') ? { resetAttempts: v['reset_attempts'] === 'true' } : {}), ...(Object.hasOwn(v, 'call') ? { call: parseQueueStepCall(v['call'] as Values) } : {}), ...(Object.hasOwn(v, 'until') ? { until: new Date(Number(v['until'])) } : {}), ...(Object.hasOwn(v, 'stay') ? { stayMs: Number(v['stay']) } : {}), signal }));
   }
   if (name === 'queue.steps') {
     const all: unknown[] = [];
-    for await (const one of $queue(client).steps(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'name') ? { name: v['name'] as string } : {}), ...(Object.hasOwn(v, 'finished') ? { finished: v['finished'] === 'true' } : {}), ...(Object.hasOwn(v, 'omit_values') ? { omitValues: v['omit_values'] === 'true' } : {}), ...(Object.hasOwn(v, 'scope_token') ? { scopeToken: BigInt(String(v['scope_token'])) } : {}), ...(Object.hasOwn(v, 'call') ? { call: parseQueueStepCall(v['call'] as Values) } : {}), signal })) all.push(showQueueStep(one));
+    for await (const one of $queue(client).steps(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'name') ? { name: v['name'] as string } : {}), ...(Object.hasOwn(v, 'finished') ? { finished: v['finished'] === 'true' } : {}), ...(Object.hasOwn(v, 'omit_values') ? { omitValues: v['omit_values'] === 'true' } : {}), ...(Object.hasOwn(v, 'scope_token') ? { scopeToken: BigInt(String(v['scope_token'])) } : {}), ...(Object.hasOwn(v, 'call') ? { call: parseQueueStepCall(v['call'] as Values) } : {}), ...(Object.hasOwn(v, 'shield') ? { shield: v['shield'] === 'true' } : {}), ...(Object.hasOwn(v, 'stopping') ? { stopping: v['stopping'] === 'true' } : {}), signal })) all.push(showQueueStep(one));
     return all;
   }
   if (name === 'queue.step_jobs') {
@@ -165,7 +165,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return all;
   }
   if (name === 'queue.signal') {
-    return showQueueSignalReceipt(await $queue(client).signal(v['route'] as string, BigInt(String(v['message_id'])), v['name'] as string, new TextEncoder().encode(String(v['value'])), { ...(Object.hasOwn(v, 'key') ? { key: v['key'] as string } : {}), signal }));
+    return showQueueSignalReceipt(await $queue(client).signal(v['route'] as string, BigInt(String(v['message_id'])), v['name'] as string, new TextEncoder().encode(String(v['value'])), { ...(Object.hasOwn(v, 'key') ? { key: v['key'] as string } : {}), ...(Object.hasOwn(v, 'exact') ? { exact: v['exact'] === 'true' } : {}), signal }));
   }
   if (name === 'queue.retry_dead') {
     await $queue(client).retryDead(v['route'] as string, BigInt(String(v['message_id'])), { signal });
@@ -446,6 +446,8 @@ function showQueueJobRecord(r: QueueJobRecord<Uint8Array>): unknown {
     superseded: r.superseded === undefined ? null : String(r.superseded),
     history_kept: r.historyKept === undefined ? null : String(r.historyKept),
     history_dropped: r.historyDropped === undefined ? null : String(r.historyDropped),
+    cancel_requested: r.cancelRequested === undefined ? null : String(r.cancelRequested),
+    restarts: r.restarts === undefined ? null : String(r.restarts),
   };
 }
 
@@ -491,6 +493,7 @@ function showQueueAwaitedStep(r: QueueAwaitedStep): unknown {
   return {
     state: String(r.state),
     value: new TextDecoder().decode(r.value),
+    stayed: r.stayed === undefined ? null : String(r.stayed),
   };
 }
 
@@ -524,6 +527,7 @@ function showQueueStep(r: QueueStep<Uint8Array>): unknown {
     done_at: r.doneAt === undefined ? null : String(r.doneAt.getTime()),
     call: r.call === undefined ? null : showQueueStepCall(r.call),
     wait_call: r.waitCall === undefined ? null : showQueueStepCall(r.waitCall),
+    cancelled: r.cancelled === undefined ? null : String(r.cancelled),
   };
 }
 

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0x5f13a388fdb3e355n;
+export const specFingerprint = 0x92cbc7582a39a5b6n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -109,3 +109,4 @@ export const flowUnhandledFailureMessage = 'has failed, and nothing awaits that 
 export const flowStoredFailureMessage = 'The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace';
 export const flowFailureHeldMessage = 'still runs, and the failure of another step waits for it. Give it a timeout';
 export const flowStillRunningMessage = 'Its function did not return when it was cancelled, so its effect may yet happen';
+export const flowCancelledMessage = 'was cancelled, because its job has a graceful cancel';

@@ -73,6 +73,7 @@ export function parseStepOptions(v: Readonly<Record<string, unknown>>): Omit<Flo
     ...(v['attempts'] == null ? {} : { attempts: Number(v['attempts']) }),
     ...(v['timeout_ms'] == null ? {} : { timeoutMs: Number(v['timeout_ms']) }),
     ...(v['added'] == null ? {} : { added: v['added'] as boolean }),
+    ...(v['shield'] == null ? {} : { shield: v['shield'] as boolean }),
   };
 }
 

@@ -63,6 +63,8 @@ export type RefusalCode =
   | 'queue.no_history'
   | 'queue.message_not_finished'
   | 'queue.result_dropped'
+  | 'queue.wait_ended'
+  | 'queue.job_cancelled'
   | 'lease.held'
   | 'lease.invalid_fence'
   | 'lease.expired'
@@ -496,6 +498,8 @@ export const refusals: Readonly<Record<number, Meaning>> = numbered({
     meaning('queue.no_history', QueueError), // 4016
     meaning('queue.message_not_finished', QueueError), // 4017
     meaning('queue.result_dropped', QueueError), // 4018
+    meaning('queue.wait_ended', QueueError), // 4019
+    meaning('queue.job_cancelled', QueueError), // 4020
   ],
   5001: [
     meaning('lease.held', LeaseHeldError, 'backoff'), // 5001

@@ -94,6 +94,7 @@ export type OperationName =
   | 'kv.subscribe'
   | 'queue.receive'
   | 'queue.process'
+  | 'step'
   | 'queue.extend'
   | 'queue.complete'
   | 'queue.keep'

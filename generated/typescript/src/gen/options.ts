@@ -276,16 +276,22 @@ export interface FlowStepOptions<T> extends FlowValueOptions<T> {
    * whether it is patched instead. The default is false.
    */
   readonly added?: boolean | undefined;
+  /**
+   * Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call. Give it to
+   * every step of a clean-up or an undo. The default is false.
+   */
+  readonly shield?: boolean | undefined;
 }
 
 /** @internal */
-export const stepOptionNames = ['type', 'attempts', 'timeoutMs', 'added'] as const;
+export const stepOptionNames = ['type', 'attempts', 'timeoutMs', 'added', 'shield'] as const;
 
 /** Options that are checked, with their defaults filled in. */
 export interface StepSettings {
   readonly attempts?: number | undefined;
   readonly timeoutMs?: number | undefined;
   readonly added: boolean;
+  readonly shield: boolean;
 }
 
 /** Throws `config.invalid` for an option that is out of its range. @internal */
@@ -294,6 +300,7 @@ export function checkStepOptions(options: Omit<FlowStepOptions<unknown>, 'type'>
     attempts: options.attempts === undefined ? undefined : checkNumber('attempts', options.attempts, 1, Number.MAX_SAFE_INTEGER),
     timeoutMs: options.timeoutMs === undefined ? undefined : checkPositive('timeoutMs', options.timeoutMs, Infinity),
     added: Boolean(options.added ?? false),
+    shield: Boolean(options.shield ?? false),
   };
 }
 

@@ -14,6 +14,7 @@ import {
   queueDelaySecsMax,
   queueErrorTypeBytesMax,
   queueFailuresMax,
+  queueFlowWaitMsMax,
   queueGroupBytesMax,
   queueHeaderNameBytesMax,
   queueHeadersBytesMax,
@@ -745,6 +746,10 @@ export interface QueueJobRecord {
   readonly historyDropped?: boolean | undefined;
   /** A result above queue_result_bytes_max, in place of result. */
   readonly resultFile?: QueueValueFile | undefined;
+  /** Whether it is unfinished or a dead letter, and a graceful cancel was requested. */
+  readonly cancelRequested?: boolean | undefined;
+  /** How often the flow of an unfinished job or a dead letter has restarted. */
+  readonly restarts?: bigint | undefined;
 }
 
 export function writeQueueJobRecord(w: Writer, v: QueueJobRecord): void {
@@ -771,46 +776,56 @@ export function writeQueueJobRecord(w: Writer, v: QueueJobRecord): void {
   w.field('progress', 'queue_progress_bytes_max').text(v.progress, queueProgressBytesMax);
   w.field('result', 'queue_result_bytes_max').bytes(v.result, queueResultBytesMax);
   w.bool(v.resultDropped);
-  if (v.parent !== undefined || v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined) {
+  if (v.parent !== undefined || v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined || v.cancelRequested !== undefined || v.restarts !== undefined) {
     if (w.flag(v.parent)) {
       writeQueueParent(w, v.parent);
     }
   }
-  if (v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined) {
+  if (v.depth !== undefined || v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined || v.cancelRequested !== undefined || v.restarts !== undefined) {
     if (w.flag(v.depth)) {
       w.field('depth').u32(v.depth);
     }
   }
-  if (v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined) {
+  if (v.awaitedStep !== undefined || v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined || v.cancelRequested !== undefined || v.restarts !== undefined) {
     if (w.flag(v.awaitedStep)) {
       w.field('awaited_step', 'queue_step_name_bytes_max').text(v.awaitedStep, queueStepNameBytesMax);
     }
   }
-  if (v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined) {
+  if (v.waits !== undefined || v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined || v.cancelRequested !== undefined || v.restarts !== undefined) {
     if (w.flag(v.waits)) {
       w.field('waits', 'queue_wait_causes_max', 'queue_waits_bytes_max');
       w.u32(v.waits.length);
       w.list(v.waits, queueWaitCausesMax, queueWaitsBytesMax, writeQueueJobWait);
     }
   }
-  if (v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined) {
+  if (v.superseded !== undefined || v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined || v.cancelRequested !== undefined || v.restarts !== undefined) {
     if (w.flag(v.superseded)) {
       w.bool(v.superseded);
     }
   }
-  if (v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined) {
+  if (v.historyKept !== undefined || v.historyDropped !== undefined || v.resultFile !== undefined || v.cancelRequested !== undefined || v.restarts !== undefined) {
     if (w.flag(v.historyKept)) {
       w.bool(v.historyKept);
     }
   }
-  if (v.historyDropped !== undefined || v.resultFile !== undefined) {
+  if (v.historyDropped !== undefined || v.resultFile !== undefined || v.cancelRequested !== undefined || v.restarts !== undefined) {
     if (w.flag(v.historyDropped)) {
       w.bool(v.historyDropped);
     }
   }
-  if (v.resultFile !== undefined) {
+  if (v.resultFile !== undefined || v.cancelRequested !== undefined || v.restarts !== undefined) {
     if (w.flag(v.resultFile)) {
       writeQueueValueFile(w, v.resultFile);
+    }
+  }
+  if (v.cancelRequested !== undefined || v.restarts !== undefined) {
+    if (w.flag(v.cancelRequested)) {
+      w.bool(v.cancelRequested);
+    }
+  }
+  if (v.restarts !== undefined) {
+    if (w.flag(v.restarts)) {
+      w.field('restarts').u64(v.restarts);
     }
   }
 }
@@ -839,7 +854,9 @@ export function readQueueJobRecord(r: Reader): QueueJobRecord {
   const $historyKept = r.more && r.bool() ? r.bool() : undefined;
   const $historyDropped = r.more && r.bool() ? r.bool() : undefined;
   const $resultFile = r.more && r.bool() ? readQueueValueFile(r) : undefined;
-  return { id: $id, state: $state, attempts: $attempts, maxAttempts: $maxAttempts, priority: $priority, group: $group, unique: $unique, sentAt: $sentAt, readyAt: $readyAt, expiresAt: $expiresAt, finishedAt: $finishedAt, lastError: $lastError, progress: $progress, result: $result, resultDropped: $resultDropped, parent: $parent, depth: $depth, awaitedStep: $awaitedStep, waits: $waits, superseded: $superseded, historyKept: $historyKept, historyDropped: $historyDropped, resultFile: $resultFile };
+  const $cancelRequested = r.more && r.bool() ? r.bool() : undefined;
+  const $restarts = r.more && r.bool() ? r.u64() : undefined;
+  return { id: $id, state: $state, attempts: $attempts, maxAttempts: $maxAttempts, priority: $priority, group: $group, unique: $unique, sentAt: $sentAt, readyAt: $readyAt, expiresAt: $expiresAt, finishedAt: $finishedAt, lastError: $lastError, progress: $progress, result: $result, resultDropped: $resultDropped, parent: $parent, depth: $depth, awaitedStep: $awaitedStep, waits: $waits, superseded: $superseded, historyKept: $historyKept, historyDropped: $historyDropped, resultFile: $resultFile, cancelRequested: $cancelRequested, restarts: $restarts };
 }
 
 /** One cause for which a job waits. */
@@ -1057,6 +1074,8 @@ export interface QueueStep {
   readonly call?: QueueStepCall | undefined;
   /** The journal's entry for the call that has waited for it. It is listed only with scope_token. */
   readonly waitCall?: QueueStepCall | undefined;
+  /** Whether a graceful cancel has ended it. */
+  readonly cancelled?: boolean | undefined;
 }
 
 export function writeQueueStep(w: Writer, v: QueueStep): void {
@@ -1087,7 +1106,7 @@ export function readQueueStep(r: Reader): QueueStep {
   const $failed = r.u32();
   const $deadline = r.bool() ? r.u64() : undefined;
   const $value = r.bool() ? r.bytes(queueResultBytesMax) : undefined;
-  return { name: $name, state: $state, timedOut: $timedOut, awaited: $awaited, allowFailure: $allowFailure, jobs: $jobs, completed: $completed, failed: $failed, deadline: $deadline, value: $value, closed: undefined, failure: undefined, any: undefined, createdAt: undefined, doneAt: undefined, valueFile: undefined, call: undefined, waitCall: undefined };
+  return { name: $name, state: $state, timedOut: $timedOut, awaited: $awaited, allowFailure: $allowFailure, jobs: $jobs, completed: $completed, failed: $failed, deadline: $deadline, value: $value, closed: undefined, failure: undefined, any: undefined, createdAt: undefined, doneAt: undefined, valueFile: undefined, call: undefined, waitCall: undefined, cancelled: undefined };
 }
 
 /** An entry of a flow's journal. It says when a handler has made a call. */
@@ -1208,6 +1227,25 @@ export function readQueueStepJob(r: Reader): QueueStepJob {
   const $result = r.bytes(queueResultBytesMax);
   const $lastError = r.text(queueReasonBytesMax);
   return { route: $route, id: $id, state: $state, result: $result, lastError: $lastError, resultFile: undefined };
+}
+
+/** A step whose jobs a reply lists. */
+export interface QueueStepSize {
+  /** Its name; at most queue_step_name_bytes_max bytes. */
+  readonly name: string;
+  /** How many jobs it has. */
+  readonly jobs: number;
+}
+
+export function writeQueueStepSize(w: Writer, v: QueueStepSize): void {
+  w.field('name', 'queue_step_name_bytes_max').text(v.name, queueStepNameBytesMax);
+  w.field('jobs').u32(v.jobs);
+}
+
+export function readQueueStepSize(r: Reader): QueueStepSize {
+  const $name = r.text(queueStepNameBytesMax);
+  const $jobs = r.u32();
+  return { name: $name, jobs: $jobs };
 }
 
 /** The fields of one entry that need job_control. */
@@ -1680,6 +1718,8 @@ export interface QueueStepFlowJournal {
   readonly call?: QueueStepCall | undefined;
   /** The journal's entry for the call that has waited for it. It is listed only with scope_token. */
   readonly waitCall?: QueueStepCall | undefined;
+  /** Whether a graceful cancel has ended it. */
+  readonly cancelled?: boolean | undefined;
 }
 
 export function writeQueueStepFlowJournal(w: Writer, v: QueueStepFlowJournal): void {
@@ -1690,13 +1730,17 @@ export function writeQueueStepFlowJournal(w: Writer, v: QueueStepFlowJournal): v
   if (w.flag(v.waitCall)) {
     writeQueueStepCall(w, v.waitCall);
   }
+  if (w.flag(v.cancelled)) {
+    w.bool(v.cancelled);
+  }
 }
 
 export function readQueueStepFlowJournal(r: Reader): QueueStepFlowJournal {
   const $index = r.u32();
   const $call = r.bool() ? readQueueStepCall(r) : undefined;
   const $waitCall = r.bool() ? readQueueStepCall(r) : undefined;
-  return { index: $index, call: $call, waitCall: $waitCall };
+  const $cancelled = r.bool() ? r.bool() : undefined;
+  return { index: $index, call: $call, waitCall: $waitCall, cancelled: $cancelled };
 }
 
 /** The fields of one step_job that need job_history. */
@@ -2795,19 +2839,29 @@ export interface QueueRemoveRequest {
    * to a job that is already cancelled, and without force to one whose worker's session has ended.
    */
   readonly freeSlot?: boolean | undefined;
+  /**
+   * Let the job's flow clean up, children first, and return once that request is durable. It applies to a job in any
+   * state, and excludes the other options. A second request changes nothing.
+   */
+  readonly graceful?: boolean | undefined;
 }
 
 function writeQueueRemoveRequest(w: Writer, v: QueueRemoveRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('message_id').u64(v.messageId);
-  if (v.force !== undefined || v.freeSlot !== undefined) {
+  if (v.force !== undefined || v.freeSlot !== undefined || v.graceful !== undefined) {
     if (w.flag(v.force)) {
       w.bool(v.force);
     }
   }
-  if (v.freeSlot !== undefined) {
+  if (v.freeSlot !== undefined || v.graceful !== undefined) {
     if (w.flag(v.freeSlot)) {
       w.bool(v.freeSlot);
+    }
+  }
+  if (v.graceful !== undefined) {
+    if (w.flag(v.graceful)) {
+      w.bool(v.graceful);
     }
   }
 }
@@ -2817,7 +2871,8 @@ function readQueueRemoveRequest(r: Reader): QueueRemoveRequest {
   const $messageId = r.u64();
   const $force = r.more && r.bool() ? r.bool() : undefined;
   const $freeSlot = r.more && r.bool() ? r.bool() : undefined;
-  return { route: $route, messageId: $messageId, force: $force, freeSlot: $freeSlot };
+  const $graceful = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, messageId: $messageId, force: $force, freeSlot: $freeSlot, graceful: $graceful };
 }
 
 /** Remove a message that is waiting, or with force one that is reserved. */
@@ -3736,6 +3791,8 @@ export interface QueueRescheduleRequest {
    * suspended job or a dead letter stays as it is otherwise.
    */
   readonly forgetJournal?: boolean | undefined;
+  /** For tests. Move the job's clock forward by the time that is skipped. */
+  readonly advanceClock?: boolean | undefined;
 }
 
 function writeQueueRescheduleRequest(w: Writer, v: QueueRescheduleRequest): void {
@@ -3747,14 +3804,19 @@ function writeQueueRescheduleRequest(w: Writer, v: QueueRescheduleRequest): void
   if (w.flag(v.runAt)) {
     w.field('run_at').u64(v.runAt);
   }
-  if (v.endWait !== undefined || v.forgetJournal !== undefined) {
+  if (v.endWait !== undefined || v.forgetJournal !== undefined || v.advanceClock !== undefined) {
     if (w.flag(v.endWait)) {
       w.bool(v.endWait);
     }
   }
-  if (v.forgetJournal !== undefined) {
+  if (v.forgetJournal !== undefined || v.advanceClock !== undefined) {
     if (w.flag(v.forgetJournal)) {
       w.bool(v.forgetJournal);
+    }
+  }
+  if (v.advanceClock !== undefined) {
+    if (w.flag(v.advanceClock)) {
+      w.bool(v.advanceClock);
     }
   }
 }
@@ -3766,7 +3828,8 @@ function readQueueRescheduleRequest(r: Reader): QueueRescheduleRequest {
   const $runAt = r.bool() ? r.u64() : undefined;
   const $endWait = r.more && r.bool() ? r.bool() : undefined;
   const $forgetJournal = r.more && r.bool() ? r.bool() : undefined;
-  return { route: $route, messageId: $messageId, delay: $delay, runAt: $runAt, endWait: $endWait, forgetJournal: $forgetJournal };
+  const $advanceClock = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, messageId: $messageId, delay: $delay, runAt: $runAt, endWait: $endWait, forgetJournal: $forgetJournal, advanceClock: $advanceClock };
 }
 
 /** Change when a waiting job becomes ready. */
@@ -4045,6 +4108,10 @@ export interface QueueSetStepRequest {
   readonly valueFile?: QueueValueFile | undefined;
   /** For the scope flow. The call's entry in the journal, in case a failover has lost it. */
   readonly call?: QueueStepCall | undefined;
+  /**
+   * For the scope flow. The generation that its listing has shown, so that a value from before a restart is rejected.
+   */
+  readonly generation?: bigint | undefined;
 }
 
 function writeQueueSetStepRequest(w: Writer, v: QueueSetStepRequest): void {
@@ -4052,14 +4119,19 @@ function writeQueueSetStepRequest(w: Writer, v: QueueSetStepRequest): void {
   w.field('message_id').u64(v.messageId);
   w.field('name', 'queue_step_name_bytes_max').text(v.name, queueStepNameBytesMax);
   w.field('value', 'queue_result_bytes_max').bytes(v.value, queueResultBytesMax);
-  if (v.valueFile !== undefined || v.call !== undefined) {
+  if (v.valueFile !== undefined || v.call !== undefined || v.generation !== undefined) {
     if (w.flag(v.valueFile)) {
       writeQueueValueFile(w, v.valueFile);
     }
   }
-  if (v.call !== undefined) {
+  if (v.call !== undefined || v.generation !== undefined) {
     if (w.flag(v.call)) {
       writeQueueStepCall(w, v.call);
+    }
+  }
+  if (v.generation !== undefined) {
+    if (w.flag(v.generation)) {
+      w.field('generation').u64(v.generation);
     }
   }
 }
@@ -4071,7 +4143,8 @@ function readQueueSetStepRequest(r: Reader): QueueSetStepRequest {
   const $value = r.bytes(queueResultBytesMax);
   const $valueFile = r.more && r.bool() ? readQueueValueFile(r) : undefined;
   const $call = r.more && r.bool() ? readQueueStepCall(r) : undefined;
-  return { route: $route, messageId: $messageId, name: $name, value: $value, valueFile: $valueFile, call: $call };
+  const $generation = r.more && r.bool() ? r.u64() : undefined;
+  return { route: $route, messageId: $messageId, name: $name, value: $value, valueFile: $valueFile, call: $call, generation: $generation };
 }
 
 /** Give a step of a job its value, unless it has one. */
@@ -4119,7 +4192,7 @@ export interface QueueAwaitStepRequest {
   readonly name: string;
   /**
    * How long from now the step times out. Only the first timeout of a step counts; in milliseconds, at most
-   * queue_retry_delay_ms_max.
+   * queue_flow_wait_ms_max.
    */
   readonly timeout?: bigint | undefined;
   /**
@@ -4131,6 +4204,13 @@ export interface QueueAwaitStepRequest {
   readonly resetAttempts?: boolean | undefined;
   /** For the scope flow. The wait's entry in the journal. */
   readonly call?: QueueStepCall | undefined;
+  /** When the step times out, on the job's clock, instead of a timeout. A time in the past means now. */
+  readonly until?: bigint | undefined;
+  /**
+   * For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait; in
+   * milliseconds, at most queue_flow_wait_ms_max.
+   */
+  readonly stay?: bigint | undefined;
 }
 
 function writeQueueAwaitStepRequest(w: Writer, v: QueueAwaitStepRequest): void {
@@ -4139,23 +4219,33 @@ function writeQueueAwaitStepRequest(w: Writer, v: QueueAwaitStepRequest): void {
   w.field('token').u64(v.token);
   w.field('name', 'queue_step_name_bytes_max').text(v.name, queueStepNameBytesMax);
   if (w.flag(v.timeout)) {
-    w.field('timeout', 'queue_retry_delay_ms_max').u64(w.range(v.timeout, 0, queueRetryDelayMsMax));
+    w.field('timeout', 'queue_flow_wait_ms_max').u64(w.range(v.timeout, 0, queueFlowWaitMsMax));
   }
-  if (v.any !== undefined || v.resetAttempts !== undefined || v.call !== undefined) {
+  if (v.any !== undefined || v.resetAttempts !== undefined || v.call !== undefined || v.until !== undefined || v.stay !== undefined) {
     if (w.flag(v.any)) {
       w.field('any', 'queue_any_steps_max', 'queue_any_bytes_max');
       w.u32(v.any.length);
       w.list(v.any, queueAnyStepsMax, queueAnyBytesMax, (w, v) => w.field('any', 'queue_any_bytes_max').text(v, queueAnyBytesMax));
     }
   }
-  if (v.resetAttempts !== undefined || v.call !== undefined) {
+  if (v.resetAttempts !== undefined || v.call !== undefined || v.until !== undefined || v.stay !== undefined) {
     if (w.flag(v.resetAttempts)) {
       w.bool(v.resetAttempts);
     }
   }
-  if (v.call !== undefined) {
+  if (v.call !== undefined || v.until !== undefined || v.stay !== undefined) {
     if (w.flag(v.call)) {
       writeQueueStepCall(w, v.call);
+    }
+  }
+  if (v.until !== undefined || v.stay !== undefined) {
+    if (w.flag(v.until)) {
+      w.field('until').u64(v.until);
+    }
+  }
+  if (v.stay !== undefined) {
+    if (w.flag(v.stay)) {
+      w.field('stay', 'queue_flow_wait_ms_max').u64(w.range(v.stay, 0, queueFlowWaitMsMax));
     }
   }
 }
@@ -4165,11 +4255,13 @@ function readQueueAwaitStepRequest(r: Reader): QueueAwaitStepRequest {
   const $messageId = r.u64();
   const $token = r.u64();
   const $name = r.text(queueStepNameBytesMax);
-  const $timeout = r.bool() ? r.range(r.u64(), 0, queueRetryDelayMsMax) : undefined;
+  const $timeout = r.bool() ? r.range(r.u64(), 0, queueFlowWaitMsMax) : undefined;
   const $any = r.more && r.bool() ? r.list(r.u32(), 4, queueAnyStepsMax, queueAnyBytesMax, (r) => r.text(queueAnyBytesMax)) : undefined;
   const $resetAttempts = r.more && r.bool() ? r.bool() : undefined;
   const $call = r.more && r.bool() ? readQueueStepCall(r) : undefined;
-  return { route: $route, messageId: $messageId, token: $token, name: $name, timeout: $timeout, any: $any, resetAttempts: $resetAttempts, call: $call };
+  const $until = r.more && r.bool() ? r.u64() : undefined;
+  const $stay = r.more && r.bool() ? r.range(r.u64(), 0, queueFlowWaitMsMax) : undefined;
+  return { route: $route, messageId: $messageId, token: $token, name: $name, timeout: $timeout, any: $any, resetAttempts: $resetAttempts, call: $call, until: $until, stay: $stay };
 }
 
 /** Return a step that is done, or else end the reservation and suspend the job until it is. */
@@ -4180,15 +4272,22 @@ export interface QueueAwaitStepReply {
   readonly value: Uint8Array;
   /** A value above queue_result_bytes_max, in place of value. */
   readonly valueFile?: QueueValueFile | undefined;
+  /** Whether the run has stayed through a suspension, so that this reply is a new delivery with the same token. */
+  readonly stayed?: boolean | undefined;
 }
 
 function writeQueueAwaitStepReply(w: Writer, v: QueueAwaitStepReply): void {
   w.u8(0);
   w.field('state').u8(w.known(v.state, QueueAwaitState));
   w.field('value', 'queue_result_bytes_max').bytes(v.value, queueResultBytesMax);
-  if (v.valueFile !== undefined) {
+  if (v.valueFile !== undefined || v.stayed !== undefined) {
     if (w.flag(v.valueFile)) {
       writeQueueValueFile(w, v.valueFile);
+    }
+  }
+  if (v.stayed !== undefined) {
+    if (w.flag(v.stayed)) {
+      w.bool(v.stayed);
     }
   }
 }
@@ -4198,7 +4297,8 @@ function readQueueAwaitStepReply(r: Reader): QueueAwaitStepReply {
   const $state = r.known(r.u8(), QueueAwaitState);
   const $value = r.bytes(queueResultBytesMax);
   const $valueFile = r.more && r.bool() ? readQueueValueFile(r) : undefined;
-  return { state: $state, value: $value, valueFile: $valueFile };
+  const $stayed = r.more && r.bool() ? r.bool() : undefined;
+  return { state: $state, value: $value, valueFile: $valueFile, stayed: $stayed };
 }
 
 /** Read one page of a job's steps. */
@@ -4223,6 +4323,10 @@ export interface QueueStepsRequest {
    * For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin.
    */
   readonly call?: QueueStepCall | undefined;
+  /** With name and scope_token. The step's function begins even if a graceful cancel was requested. */
+  readonly shield?: boolean | undefined;
+  /** For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over. */
+  readonly stopping?: boolean | undefined;
 }
 
 function writeQueueStepsRequest(w: Writer, v: QueueStepsRequest): void {
@@ -4234,24 +4338,34 @@ function writeQueueStepsRequest(w: Writer, v: QueueStepsRequest): void {
   if (w.flag(v.after)) {
     w.field('after', 'queue_step_name_bytes_max').text(v.after, queueStepNameBytesMax);
   }
-  if (v.finished !== undefined || v.omitValues !== undefined || v.scopeToken !== undefined || v.call !== undefined) {
+  if (v.finished !== undefined || v.omitValues !== undefined || v.scopeToken !== undefined || v.call !== undefined || v.shield !== undefined || v.stopping !== undefined) {
     if (w.flag(v.finished)) {
       w.bool(v.finished);
     }
   }
-  if (v.omitValues !== undefined || v.scopeToken !== undefined || v.call !== undefined) {
+  if (v.omitValues !== undefined || v.scopeToken !== undefined || v.call !== undefined || v.shield !== undefined || v.stopping !== undefined) {
     if (w.flag(v.omitValues)) {
       w.bool(v.omitValues);
     }
   }
-  if (v.scopeToken !== undefined || v.call !== undefined) {
+  if (v.scopeToken !== undefined || v.call !== undefined || v.shield !== undefined || v.stopping !== undefined) {
     if (w.flag(v.scopeToken)) {
       w.field('scope_token').u64(v.scopeToken);
     }
   }
-  if (v.call !== undefined) {
+  if (v.call !== undefined || v.shield !== undefined || v.stopping !== undefined) {
     if (w.flag(v.call)) {
       writeQueueStepCall(w, v.call);
+    }
+  }
+  if (v.shield !== undefined || v.stopping !== undefined) {
+    if (w.flag(v.shield)) {
+      w.bool(v.shield);
+    }
+  }
+  if (v.stopping !== undefined) {
+    if (w.flag(v.stopping)) {
+      w.bool(v.stopping);
     }
   }
 }
@@ -4265,7 +4379,9 @@ function readQueueStepsRequest(r: Reader): QueueStepsRequest {
   const $omitValues = r.more && r.bool() ? r.bool() : undefined;
   const $scopeToken = r.more && r.bool() ? r.u64() : undefined;
   const $call = r.more && r.bool() ? readQueueStepCall(r) : undefined;
-  return { route: $route, messageId: $messageId, name: $name, after: $after, finished: $finished, omitValues: $omitValues, scopeToken: $scopeToken, call: $call };
+  const $shield = r.more && r.bool() ? r.bool() : undefined;
+  const $stopping = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, messageId: $messageId, name: $name, after: $after, finished: $finished, omitValues: $omitValues, scopeToken: $scopeToken, call: $call, shield: $shield, stopping: $stopping };
 }
 
 /** Read one page of a job's steps. */
@@ -4276,6 +4392,12 @@ export interface QueueStepsReply {
   readonly steps: readonly QueueStep[];
   /** With scope_token. How much longer than usual this run waits for the calls in the journal; in milliseconds. */
   readonly extraPatience?: bigint | undefined;
+  /** With scope_token. One more than the number of the flow's restarts. */
+  readonly generation?: bigint | undefined;
+  /** With name and scope_token. The time on the job's clock. */
+  readonly clock?: bigint | undefined;
+  /** With stopping. The function must not begin, and the worker releases the job. */
+  readonly handOver?: boolean | undefined;
 }
 
 function writeQueueStepsReply(w: Writer, v: QueueStepsReply): void {
@@ -4293,6 +4415,7 @@ function writeQueueStepsReply(w: Writer, v: QueueStepsReply): void {
   const $stepsFlowJournal = carry(v.steps, (item) => ({
     call: item.call,
     waitCall: item.waitCall,
+    cancelled: item.cancelled,
   }));
   if (w.flag(v.next)) {
     w.field('next', 'queue_step_name_bytes_max').text(v.next, queueStepNameBytesMax);
@@ -4300,23 +4423,38 @@ function writeQueueStepsReply(w: Writer, v: QueueStepsReply): void {
   w.field('steps', 'queue_batch_max', 'reply_value_max');
   w.u32(v.steps.length);
   w.list(v.steps, queueBatchMax, replyValueMax, writeQueueStep);
-  if ($stepsFlowScope !== undefined || $stepsJobHistory !== undefined || v.extraPatience !== undefined || $stepsFlowJournal !== undefined) {
+  if ($stepsFlowScope !== undefined || $stepsJobHistory !== undefined || v.extraPatience !== undefined || v.generation !== undefined || v.clock !== undefined || v.handOver !== undefined || $stepsFlowJournal !== undefined) {
     if (w.flag($stepsFlowScope)) {
       w.field('steps_flow_scope', 'queue_batch_max', 'reply_value_max');
       w.u32($stepsFlowScope.length);
       w.list($stepsFlowScope, queueBatchMax, replyValueMax, writeQueueStepFlowScope);
     }
   }
-  if ($stepsJobHistory !== undefined || v.extraPatience !== undefined || $stepsFlowJournal !== undefined) {
+  if ($stepsJobHistory !== undefined || v.extraPatience !== undefined || v.generation !== undefined || v.clock !== undefined || v.handOver !== undefined || $stepsFlowJournal !== undefined) {
     if (w.flag($stepsJobHistory)) {
       w.field('steps_job_history', 'queue_batch_max', 'reply_value_max');
       w.u32($stepsJobHistory.length);
       w.list($stepsJobHistory, queueBatchMax, replyValueMax, writeQueueStepJobHistory);
     }
   }
-  if (v.extraPatience !== undefined || $stepsFlowJournal !== undefined) {
+  if (v.extraPatience !== undefined || v.generation !== undefined || v.clock !== undefined || v.handOver !== undefined || $stepsFlowJournal !== undefined) {
     if (w.flag(v.extraPatience)) {
       w.field('extra_patience').u64(v.extraPatience);
+    }
+  }
+  if (v.generation !== undefined || v.clock !== undefined || v.handOver !== undefined || $stepsFlowJournal !== undefined) {
+    if (w.flag(v.generation)) {
+      w.field('generation').u64(v.generation);
+    }
+  }
+  if (v.clock !== undefined || v.handOver !== undefined || $stepsFlowJournal !== undefined) {
+    if (w.flag(v.clock)) {
+      w.field('clock').u64(v.clock);
+    }
+  }
+  if (v.handOver !== undefined || $stepsFlowJournal !== undefined) {
+    if (w.flag(v.handOver)) {
+      w.bool(v.handOver);
     }
   }
   if ($stepsFlowJournal !== undefined) {
@@ -4341,11 +4479,14 @@ function readQueueStepsReply(r: Reader): QueueStepsReply {
     return { ...item, createdAt: later.createdAt, doneAt: later.doneAt, valueFile: later.valueFile };
   });
   const $extraPatience = r.more && r.bool() ? r.u64() : undefined;
-  const $stepsFlowJournal = r.more && r.bool() ? r.list(r.u32(), 6, queueBatchMax, replyValueMax, readQueueStepFlowJournal) : undefined;
+  const $generation = r.more && r.bool() ? r.u64() : undefined;
+  const $clock = r.more && r.bool() ? r.u64() : undefined;
+  const $handOver = r.more && r.bool() ? r.bool() : undefined;
+  const $stepsFlowJournal = r.more && r.bool() ? r.list(r.u32(), 7, queueBatchMax, replyValueMax, readQueueStepFlowJournal) : undefined;
   merge(r, $steps, $stepsFlowJournal, (item, later) => {
-    return { ...item, call: later.call, waitCall: later.waitCall };
+    return { ...item, call: later.call, waitCall: later.waitCall, cancelled: later.cancelled };
   });
-  return { next: $next, steps: $steps, extraPatience: $extraPatience };
+  return { next: $next, steps: $steps, extraPatience: $extraPatience, generation: $generation, clock: $clock, handOver: $handOver };
 }
 
 /** Read one page of the jobs of a step. */
@@ -4478,6 +4619,8 @@ export interface QueueFailStepRequest {
   readonly trace?: string | undefined;
   /** For the scope flow. The call's entry in the journal, in case a failover has lost it. */
   readonly call?: QueueStepCall | undefined;
+  /** The failure is the job's graceful cancel. The steps that begin afterwards are its clean-up. */
+  readonly cancelled?: boolean | undefined;
 }
 
 function writeQueueFailStepRequest(w: Writer, v: QueueFailStepRequest): void {
@@ -4489,19 +4632,24 @@ function writeQueueFailStepRequest(w: Writer, v: QueueFailStepRequest): void {
   if (w.flag(v.follows)) {
     w.field('follows', 'queue_step_name_bytes_max').text(v.follows, queueStepNameBytesMax);
   }
-  if (v.causes !== undefined || v.trace !== undefined || v.call !== undefined) {
+  if (v.causes !== undefined || v.trace !== undefined || v.call !== undefined || v.cancelled !== undefined) {
     if (w.flag(v.causes)) {
       w.field('causes', 'queue_reason_bytes_max').text(v.causes, queueReasonBytesMax);
     }
   }
-  if (v.trace !== undefined || v.call !== undefined) {
+  if (v.trace !== undefined || v.call !== undefined || v.cancelled !== undefined) {
     if (w.flag(v.trace)) {
       w.field('trace', 'queue_trace_bytes_max').text(v.trace, queueTraceBytesMax);
     }
   }
-  if (v.call !== undefined) {
+  if (v.call !== undefined || v.cancelled !== undefined) {
     if (w.flag(v.call)) {
       writeQueueStepCall(w, v.call);
+    }
+  }
+  if (v.cancelled !== undefined) {
+    if (w.flag(v.cancelled)) {
+      w.bool(v.cancelled);
     }
   }
 }
@@ -4516,7 +4664,8 @@ function readQueueFailStepRequest(r: Reader): QueueFailStepRequest {
   const $causes = r.more && r.bool() ? r.text(queueReasonBytesMax) : undefined;
   const $trace = r.more && r.bool() ? r.text(queueTraceBytesMax) : undefined;
   const $call = r.more && r.bool() ? readQueueStepCall(r) : undefined;
-  return { route: $route, messageId: $messageId, token: $token, name: $name, failure: $failure, follows: $follows, causes: $causes, trace: $trace, call: $call };
+  const $cancelled = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, messageId: $messageId, token: $token, name: $name, failure: $failure, follows: $follows, causes: $causes, trace: $trace, call: $call, cancelled: $cancelled };
 }
 
 /** Store the failure of a step's function as its result, unless it has one. */
@@ -4553,6 +4702,11 @@ export interface QueueSignalRequest {
   readonly key?: string | undefined;
   /** A value above queue_result_bytes_max, in place of value. */
   readonly valueFile?: QueueValueFile | undefined;
+  /**
+   * The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with
+   * queue.wait_ended if that wait has timed out, was cancelled or has another signal.
+   */
+  readonly exact?: boolean | undefined;
 }
 
 function writeQueueSignalRequest(w: Writer, v: QueueSignalRequest): void {
@@ -4563,9 +4717,14 @@ function writeQueueSignalRequest(w: Writer, v: QueueSignalRequest): void {
   if (w.flag(v.key)) {
     w.field('key', 'queue_key_bytes_max').text(v.key, queueKeyBytesMax);
   }
-  if (v.valueFile !== undefined) {
+  if (v.valueFile !== undefined || v.exact !== undefined) {
     if (w.flag(v.valueFile)) {
       writeQueueValueFile(w, v.valueFile);
+    }
+  }
+  if (v.exact !== undefined) {
+    if (w.flag(v.exact)) {
+      w.bool(v.exact);
     }
   }
 }
@@ -4577,7 +4736,8 @@ function readQueueSignalRequest(r: Reader): QueueSignalRequest {
   const $value = r.bytes(queueResultBytesMax);
   const $key = r.bool() ? r.text(queueKeyBytesMax) : undefined;
   const $valueFile = r.more && r.bool() ? readQueueValueFile(r) : undefined;
-  return { route: $route, messageId: $messageId, name: $name, value: $value, key: $key, valueFile: $valueFile };
+  const $exact = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, messageId: $messageId, name: $name, value: $value, key: $key, valueFile: $valueFile, exact: $exact };
 }
 
 /** Give a value to a job's next wait with a name. */
@@ -4796,6 +4956,117 @@ function readQueueRerunReply(r: Reader): QueueRerunReply {
   return { messageId: $messageId, duplicate: $duplicate };
 }
 
+/** End a reservation, and let the job's flow begin again with a new body and without its steps. */
+export interface QueueRestartRequest {
+  /** The job's queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The ID of the job. */
+  readonly messageId: bigint;
+  /** The reservation. */
+  readonly token: bigint;
+  /** The job's new body; at most record_value_max bytes. */
+  readonly body: Uint8Array;
+  /** The generation that a listing of the steps has shown. With it, the request is safe to resend. */
+  readonly generation?: bigint | undefined;
+}
+
+function writeQueueRestartRequest(w: Writer, v: QueueRestartRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('message_id').u64(v.messageId);
+  w.field('token').u64(v.token);
+  w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
+  if (w.flag(v.generation)) {
+    w.field('generation').u64(v.generation);
+  }
+}
+
+function readQueueRestartRequest(r: Reader): QueueRestartRequest {
+  const $route = r.route(routeBytesMax);
+  const $messageId = r.u64();
+  const $token = r.u64();
+  const $body = r.bytes(recordValueMax);
+  const $generation = r.bool() ? r.u64() : undefined;
+  return { route: $route, messageId: $messageId, token: $token, body: $body, generation: $generation };
+}
+
+/** End a reservation, and let the job's flow begin again with a new body and without its steps. */
+export interface QueueRestartReply {
+}
+
+function writeQueueRestartReply(w: Writer): void {
+  w.u8(0);
+}
+
+function readQueueRestartReply(r: Reader): QueueRestartReply {
+  r.constant(r.u8(), 0);
+  return {};
+}
+
+/** Read the jobs of a closed step and of those after it, so that a replay need not ask for each. */
+export interface QueueStepResultsRequest {
+  /** The job's queue; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The ID of the job. */
+  readonly messageId: bigint;
+  /** The name of the first step. It is not empty; at most queue_step_name_bytes_max bytes. */
+  readonly name: string;
+}
+
+function writeQueueStepResultsRequest(w: Writer, v: QueueStepResultsRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('message_id').u64(v.messageId);
+  w.field('name', 'queue_step_name_bytes_max').text(v.name, queueStepNameBytesMax);
+}
+
+function readQueueStepResultsRequest(r: Reader): QueueStepResultsRequest {
+  const $route = r.route(routeBytesMax);
+  const $messageId = r.u64();
+  const $name = r.text(queueStepNameBytesMax);
+  return { route: $route, messageId: $messageId, name: $name };
+}
+
+/** Read the jobs of a closed step and of those after it, so that a replay need not ask for each. */
+export interface QueueStepResultsReply {
+  /**
+   * The steps whose jobs all fit the reply. The named one may be missing; at most queue_batch_max items, at most
+   * queue_any_bytes_max bytes.
+   */
+  readonly steps: readonly QueueStepSize[];
+  /** Their jobs, one step after another; at most queue_batch_max items, at most reply_value_max bytes. */
+  readonly jobs: readonly QueueStepJob[];
+}
+
+function writeQueueStepResultsReply(w: Writer, v: QueueStepResultsReply): void {
+  w.u8(0);
+  const $jobsJobHistory = carry(v.jobs, (item) => ({
+    resultFile: item.resultFile,
+  }));
+  w.field('steps', 'queue_batch_max', 'queue_any_bytes_max');
+  w.u32(v.steps.length);
+  w.list(v.steps, queueBatchMax, queueAnyBytesMax, writeQueueStepSize);
+  w.field('jobs', 'queue_batch_max', 'reply_value_max');
+  w.u32(v.jobs.length);
+  w.list(v.jobs, queueBatchMax, replyValueMax, writeQueueStepJob);
+  if ($jobsJobHistory !== undefined) {
+    if (w.flag($jobsJobHistory)) {
+      w.field('jobs_job_history', 'queue_batch_max', 'reply_value_max');
+      w.u32($jobsJobHistory.length);
+      w.list($jobsJobHistory, queueBatchMax, replyValueMax, writeQueueStepJobJobHistory);
+    }
+  }
+}
+
+function readQueueStepResultsReply(r: Reader): QueueStepResultsReply {
+  r.constant(r.u8(), 0);
+  const $steps = r.list(r.u32(), 8, queueBatchMax, queueAnyBytesMax, readQueueStepSize);
+  const $jobs = r.list(r.u32(), 21, queueBatchMax, replyValueMax, readQueueStepJob);
+  const $jobsJobHistory = r.more && r.bool() ? r.list(r.u32(), 5, queueBatchMax, replyValueMax, readQueueStepJobJobHistory) : undefined;
+  merge(r, $jobs, $jobsJobHistory, (item, later) => {
+    return { ...item, resultFile: later.resultFile };
+  });
+  return { steps: $steps, jobs: $jobs };
+}
+
 /** A message has become ready. */
 export interface QueueNotify {
   /** The registration that matched. */
@@ -4833,15 +5104,22 @@ export interface QueueRecall {
   readonly messageIds: readonly bigint[];
   /** They are only paused: release those that have not started, and let the others run. */
   readonly paused?: boolean | undefined;
+  /** They have a graceful cancel: release those that have not started, and cancel the running steps of the others. */
+  readonly graceful?: boolean | undefined;
 }
 
 function writeQueueRecall(w: Writer, v: QueueRecall): void {
   w.field('message_ids', 'queue_batch_max');
   w.u32(v.messageIds.length);
   w.list(v.messageIds, queueBatchMax, recordValueMax, (w, v) => w.field('message_ids').u64(v));
-  if (v.paused !== undefined) {
+  if (v.paused !== undefined || v.graceful !== undefined) {
     if (w.flag(v.paused)) {
       w.bool(v.paused);
+    }
+  }
+  if (v.graceful !== undefined) {
+    if (w.flag(v.graceful)) {
+      w.bool(v.graceful);
     }
   }
 }
@@ -4849,7 +5127,8 @@ function writeQueueRecall(w: Writer, v: QueueRecall): void {
 function readQueueRecall(r: Reader): QueueRecall {
   const $messageIds = r.list(r.u32(), 8, queueBatchMax, recordValueMax, (r) => r.u64());
   const $paused = r.more && r.bool() ? r.bool() : undefined;
-  return { messageIds: $messageIds, paused: $paused };
+  const $graceful = r.more && r.bool() ? r.bool() : undefined;
+  return { messageIds: $messageIds, paused: $paused, graceful: $graceful };
 }
 
 /**
@@ -5057,7 +5336,7 @@ export const queuePeek: Operation<QueuePeekRequest, QueuePeekReply> = {
 /**
  * Remove a message that is waiting, or with force one that is reserved.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * queue.message_not_waiting, queue.backend_error.
+ * queue.message_not_waiting, queue.backend_error, queue.retry_blocked.
  */
 export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
   name: 'queue.cancel',
@@ -5066,7 +5345,7 @@ export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobs | (request.force !== undefined ? Capability.jobControl : 0n) | (request.freeSlot !== undefined ? Capability.jobEndings : 0n),
+  needs: (request) => Capability.jobs | (request.force !== undefined ? Capability.jobControl : 0n) | (request.freeSlot !== undefined ? Capability.jobEndings : 0n) | (request.graceful !== undefined ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueRemoveRequest, readQueueRemoveRequest),
   reply: /* @__PURE__ */ codec(writeQueueRemoveReply, readQueueRemoveReply),
 };
@@ -5267,7 +5546,7 @@ export const queueReschedule: Operation<QueueRescheduleRequest, QueueRescheduleR
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobSteering | (request.endWait !== undefined ? Capability.flowScope : 0n) | (request.forgetJournal !== undefined ? Capability.flowJournal : 0n),
+  needs: (request) => Capability.jobSteering | (request.endWait !== undefined ? Capability.flowScope : 0n) | (request.forgetJournal !== undefined || request.advanceClock !== undefined ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueRescheduleRequest, readQueueRescheduleRequest),
   reply: /* @__PURE__ */ codec(writeQueueRescheduleReply, readQueueRescheduleReply),
 };
@@ -5383,7 +5662,7 @@ export const queueSetStep: Operation<QueueSetStepRequest, QueueSetStepReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.flows | (request.call !== undefined ? Capability.flowJournal : 0n),
+  needs: (request) => Capability.flows | (request.call !== undefined || request.generation !== undefined ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueSetStepRequest, readQueueSetStepRequest),
   reply: /* @__PURE__ */ codec(writeQueueSetStepReply, readQueueSetStepReply),
 };
@@ -5391,7 +5670,7 @@ export const queueSetStep: Operation<QueueSetStepRequest, QueueSetStepReply> = {
 /**
  * Return a step that is done, or else end the reservation and suspend the job until it is.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
+ * queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported, queue.job_cancelled.
  */
 export const queueAwaitStep: Operation<QueueAwaitStepRequest, QueueAwaitStepReply> = {
   name: 'queue.await_step',
@@ -5401,7 +5680,7 @@ export const queueAwaitStep: Operation<QueueAwaitStepRequest, QueueAwaitStepRepl
   priority: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.flows | (request.any !== undefined || request.resetAttempts !== undefined ? Capability.flowScope : 0n) | (request.call !== undefined ? Capability.flowJournal : 0n),
+  needs: (request) => Capability.flows | (request.any !== undefined || request.resetAttempts !== undefined ? Capability.flowScope : 0n) | (request.call !== undefined || request.until !== undefined || request.stay !== undefined ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueAwaitStepRequest, readQueueAwaitStepRequest),
   reply: /* @__PURE__ */ codec(writeQueueAwaitStepReply, readQueueAwaitStepReply),
 };
@@ -5409,7 +5688,8 @@ export const queueAwaitStep: Operation<QueueAwaitStepRequest, QueueAwaitStepRepl
 /**
  * Read one page of a job's steps.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
+ * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported, queue.inflight_expired,
+ * queue.job_cancelled.
  */
 export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
   name: 'queue.steps',
@@ -5418,7 +5698,7 @@ export const queueSteps: Operation<QueueStepsRequest, QueueStepsReply> = {
   readOnly: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.flows | (request.finished !== undefined || request.omitValues !== undefined ? Capability.jobHistory : 0n) | (request.scopeToken !== undefined ? Capability.flowScope : 0n) | (request.call !== undefined ? Capability.flowJournal : 0n),
+  needs: (request) => Capability.flows | (request.finished !== undefined || request.omitValues !== undefined ? Capability.jobHistory : 0n) | (request.scopeToken !== undefined ? Capability.flowScope : 0n) | (request.call !== undefined || request.shield !== undefined || request.stopping !== undefined ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueStepsRequest, readQueueStepsRequest),
   reply: /* @__PURE__ */ codec(writeQueueStepsReply, readQueueStepsReply),
 };
@@ -5476,7 +5756,7 @@ export const queueFailStep: Operation<QueueFailStepRequest, QueueFailStepReply> 
 /**
  * Give a value to a job's next wait with a name.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
+ * queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full, queue.wait_ended.
  */
 export const queueSignal: Operation<QueueSignalRequest, QueueSignalReply> = {
   name: 'queue.signal',
@@ -5485,7 +5765,7 @@ export const queueSignal: Operation<QueueSignalRequest, QueueSignalReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: () => Capability.flowScope,
+  needs: (request) => Capability.flowScope | (request.exact !== undefined ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueSignalRequest, readQueueSignalRequest),
   reply: /* @__PURE__ */ codec(writeQueueSignalReply, readQueueSignalReply),
 };
@@ -5573,6 +5853,41 @@ export const queueRerun: Operation<QueueRerunRequest, QueueRerunReply> = {
   needs: () => Capability.jobHistory,
   request: /* @__PURE__ */ codec(writeQueueRerunRequest, readQueueRerunRequest),
   reply: /* @__PURE__ */ codec(writeQueueRerunReply, readQueueRerunReply),
+};
+
+/**
+ * End a reservation, and let the job's flow begin again with a new body and without its steps.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+ * queue.inflight_expired, queue.backend_error, storage.corrupt.
+ */
+export const queueRestart: Operation<QueueRestartRequest, QueueRestartReply> = {
+  name: 'queue.restart',
+  domain: 'queue',
+  type: 267,
+  readOnly: false,
+  priority: true,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(queueRoutes, $text),
+  needs: () => Capability.flowJournal,
+  request: /* @__PURE__ */ codec(writeQueueRestartRequest, readQueueRestartRequest),
+  reply: /* @__PURE__ */ codec(writeQueueRestartReply, readQueueRestartReply),
+};
+
+/**
+ * Read the jobs of a closed step and of those after it, so that a replay need not ask for each.
+ * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+ * queue.backend_error, storage.corrupt, attachment.unsupported.
+ */
+export const queueStepResults: Operation<QueueStepResultsRequest, QueueStepResultsReply> = {
+  name: 'queue.step_results',
+  domain: 'queue',
+  type: 268,
+  readOnly: true,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(queueRoutes, $text),
+  needs: () => Capability.flowJournal,
+  request: /* @__PURE__ */ codec(writeQueueStepResultsRequest, readQueueStepResultsRequest),
+  reply: /* @__PURE__ */ codec(writeQueueStepResultsReply, readQueueStepResultsReply),
 };
 
 /**

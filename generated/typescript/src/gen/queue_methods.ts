@@ -770,6 +770,16 @@ export interface QueueJobRecord<Payload = Uint8Array | string> {
    * The default is false.
    */
   readonly historyDropped?: boolean;
+  /**
+   * Whether it is unfinished or a dead letter, and a graceful cancel was requested. The default is false. Setting it
+   * fails with conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly cancelRequested?: boolean;
+  /**
+   * How often the flow of an unfinished job or a dead letter has restarted. The default is 0. Setting it fails with
+   * conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly restarts?: bigint;
 }
 
 /** @internal */
@@ -797,6 +807,8 @@ export function decodeQueueJobRecord($engine: Engine, $r: Wire_QueueJobRecord): 
     superseded: $r.superseded === undefined ? false : $r.superseded,
     historyKept: $r.historyKept === undefined ? false : $r.historyKept,
     historyDropped: $r.historyDropped === undefined ? false : $r.historyDropped,
+    cancelRequested: $r.cancelRequested === undefined ? false : $r.cancelRequested,
+    restarts: $r.restarts === undefined ? 0n : $r.restarts,
   });
 }
 
@@ -912,6 +924,11 @@ export interface QueueAwaitedStep {
   readonly state: QueueAwaitState;
   /** The step's value, or empty. */
   readonly value: Uint8Array;
+  /**
+   * Whether the run has stayed through a suspension, so that this reply is a new delivery with the same token. The
+   * broker may leave it unset.
+   */
+  readonly stayed: boolean | undefined;
 }
 
 /** @internal */
@@ -919,6 +936,7 @@ export function decodeQueueAwaitedStep($engine: Engine, $r: Wire_QueueAwaitStepR
   return stringifiable($engine, {
     state: decodeWord($r.state, numbersOfQueueAwaitState),
     value: $r.value,
+    stayed: $r.stayed,
   });
 }
 
@@ -1015,6 +1033,11 @@ export interface QueueStep<Payload = Uint8Array | string> {
    * Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
    */
   readonly waitCall?: QueueStepCall | undefined;
+  /**
+   * Whether a graceful cancel has ended it. The default is false. Setting it fails with conn.unsupported if the broker
+   * lacks the capability flow_journal.
+   */
+  readonly cancelled?: boolean;
 }
 
 /** @internal */
@@ -1037,6 +1060,7 @@ export function decodeQueueStep($engine: Engine, $r: Wire_QueueStep): Required<Q
     doneAt: $r.doneAt === undefined ? undefined : decodeInstant($r.doneAt),
     call: $r.call === undefined ? undefined : decodeQueueStepCall($engine, $r.call),
     waitCall: $r.waitCall === undefined ? undefined : decodeQueueStepCall($engine, $r.waitCall),
+    cancelled: $r.cancelled === undefined ? false : $r.cancelled,
   });
 }
 
@@ -1455,6 +1479,12 @@ export interface QueueCancelOptions extends CallOptions {
    * false.
    */
   readonly freeSlot?: boolean | undefined;
+  /**
+   * Let the job's flow clean up, children first, and return once that request is durable. It applies to a job in any
+   * state, and excludes the other options. A second request changes nothing. The default is false. Setting it fails
+   * with conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly graceful?: boolean | undefined;
 }
 
 /** The options of queue.read_body. */
@@ -1635,6 +1665,11 @@ export interface QueueRescheduleOptions extends CallOptions {
    * conn.unsupported if the broker lacks the capability flow_journal.
    */
   readonly forgetJournal?: boolean | undefined;
+  /**
+   * For tests. Move the job's clock forward by the time that is skipped. The default is false. Setting it fails with
+   * conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly advanceClock?: boolean | undefined;
 }
 
 /** The options of queue.set_priority. */
@@ -1692,13 +1727,18 @@ export interface QueueSetStepOptions extends CallOptions {
    * it fails with conn.unsupported if the broker lacks the capability flow_journal.
    */
   readonly call?: QueueStepCall | undefined;
+  /**
+   * For the scope flow. The generation that its listing has shown, so that a value from before a restart is rejected.
+   * The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly generation?: bigint | undefined;
 }
 
 /** The options of queue.await_step. */
 export interface QueueAwaitStepOptions extends CallOptions {
   /**
    * How long from now the step times out. Only the first timeout of a step counts. It is a whole number of milliseconds
-   * and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The default is unset.
+   * and is never rounded. The maximum is 3155760000000 ms (queue_flow_wait_ms_max). The default is unset.
    */
   readonly timeoutMs?: number | undefined;
   /**
@@ -1713,6 +1753,18 @@ export interface QueueAwaitStepOptions extends CallOptions {
    * if the broker lacks the capability flow_journal.
    */
   readonly call?: QueueStepCall | undefined;
+  /**
+   * When the step times out, on the job's clock, instead of a timeout. A time in the past means now. It is truncated to
+   * milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+   * flow_journal.
+   */
+  readonly until?: Date | undefined;
+  /**
+   * For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait. It
+   * is a whole number of milliseconds and is never rounded. The maximum is 3155760000000 ms (queue_flow_wait_ms_max).
+   * The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly stayMs?: number | undefined;
 }
 
 /** The options of queue.steps. */
@@ -1736,6 +1788,16 @@ export interface QueueStepsOptions extends CallOptions {
    * The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
    */
   readonly call?: QueueStepCall | undefined;
+  /**
+   * With name and scope_token. The step's function begins even if a graceful cancel was requested. The default is
+   * false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly shield?: boolean | undefined;
+  /**
+   * For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over. The
+   * default is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly stopping?: boolean | undefined;
 }
 
 /** The options of queue.step_jobs. */
@@ -1751,6 +1813,12 @@ export interface QueueSignalOptions extends CallOptions {
    * (queue_key_bytes_max). The default is empty.
    */
   readonly key?: string | undefined;
+  /**
+   * The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with
+   * queue.wait_ended if that wait has timed out, was cancelled or has another signal. The default is false. Setting it
+   * fails with conn.unsupported if the broker lacks the capability flow_journal.
+   */
+  readonly exact?: boolean | undefined;
 }
 
 /** The options of queue.retry_dead. */
@@ -1937,19 +2005,20 @@ export class QueueMethods {
 
   /**
    * Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a reserved
-   * message, is left as it is, and the call fails.
+   * message, is left as it is, and the call fails. With graceful, a flow runs its clean-up first.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-   * queue.message_not_waiting, queue.backend_error.
+   * queue.message_not_waiting, queue.backend_error, queue.retry_blocked.
    * route: The queue.
    * messageId: The ID that sending returned.
    */
   async cancel(route: string, messageId: bigint | string, options: QueueCancelOptions = {}): Promise<void> {
-    checkOptions(options, ['force', 'freeSlot', 'signal']);
+    checkOptions(options, ['force', 'freeSlot', 'graceful', 'signal']);
     const $request = (): QueueRemoveRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
       force: options.force === undefined ? undefined : unlessZero(options.force),
       freeSlot: options.freeSlot === undefined ? undefined : unlessZero(options.freeSlot),
+      graceful: options.graceful === undefined ? undefined : unlessZero(options.graceful),
     });
     await ask(this.#engine, queueRemove, route, $request, options.signal);
   }
@@ -2159,7 +2228,7 @@ export class QueueMethods {
    * messageId: The ID that sending returned.
    */
   async reschedule(route: string, messageId: bigint | string, options: QueueRescheduleOptions = {}): Promise<void> {
-    checkOptions(options, ['delayMs', 'runAt', 'endWait', 'forgetJournal', 'signal']);
+    checkOptions(options, ['delayMs', 'runAt', 'endWait', 'forgetJournal', 'advanceClock', 'signal']);
     const $request = (): QueueRescheduleRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2167,6 +2236,7 @@ export class QueueMethods {
       runAt: options.runAt === undefined ? undefined : encodeInstant('runAt', options.runAt),
       endWait: options.endWait === undefined ? undefined : unlessZero(options.endWait),
       forgetJournal: options.forgetJournal === undefined ? undefined : unlessZero(options.forgetJournal),
+      advanceClock: options.advanceClock === undefined ? undefined : unlessZero(options.advanceClock),
     });
     await ask(this.#engine, queueReschedule, route, $request, options.signal);
   }
@@ -2282,13 +2352,14 @@ export class QueueMethods {
    * value: The value. It may be empty. The limit is queue_value_bytes_max.
    */
   async setStep(route: string, messageId: bigint | string, name: string, value: Uint8Array | string, options: QueueSetStepOptions = {}): Promise<QueueStepValue> {
-    checkOptions(options, ['call', 'signal']);
+    checkOptions(options, ['call', 'generation', 'signal']);
     const $request = (): QueueSetStepRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
       name: name,
       value: copyOf(value, 'value'),
       call: options.call === undefined ? undefined : encodeQueueStepCall(options.call),
+      generation: options.generation === undefined ? undefined : options.generation,
     });
     return decodeQueueStepValue(this.#engine, await withValue(this.#engine, route, await askWithValue(this.#engine, queueSetStep, route, $request, options.signal, 'value', exchangeKeyed), 'value', options.signal));
   }
@@ -2298,14 +2369,14 @@ export class QueueMethods {
    * job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the step is
    * done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-   * queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
+   * queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported, queue.job_cancelled.
    * route: The job's queue.
    * messageId: The ID of the job.
    * token: The reservation token of the job's message.
    * name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
    */
   async awaitStep(route: string, messageId: bigint | string, token: bigint, name: string, options: QueueAwaitStepOptions = {}): Promise<QueueAwaitedStep> {
-    checkOptions(options, ['timeoutMs', 'any', 'resetAttempts', 'call', 'signal']);
+    checkOptions(options, ['timeoutMs', 'any', 'resetAttempts', 'call', 'until', 'stayMs', 'signal']);
     const $request = (): QueueAwaitStepRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2315,6 +2386,8 @@ export class QueueMethods {
       any: options.any === undefined ? undefined : unlessZero(options.any.map((one) => one)),
       resetAttempts: options.resetAttempts === undefined ? undefined : unlessZero(options.resetAttempts),
       call: options.call === undefined ? undefined : encodeQueueStepCall(options.call),
+      until: options.until === undefined ? undefined : encodeInstant('until', options.until),
+      stay: options.stayMs === undefined ? undefined : unlessZero(BigInt(units('stayMs', options.stayMs, 1))),
     });
     const $r = await withValue(this.#engine, route, await askResending(this.#engine, queueAwaitStep, route, $request, options.signal), 'value', options.signal);
     if ($r.state === 2) throw named('queue.await_step', route, failure('job.suspended', 'the job waits for the step, so its reservation has ended. Stop without an outcome'));
@@ -2326,12 +2399,13 @@ export class QueueMethods {
    * handler got it. Each page is read at another moment. It requests each page when the iteration reaches it, and stops
    * at the first error.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-   * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
+   * queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported, queue.inflight_expired,
+   * queue.job_cancelled.
    * route: The job's queue.
    * messageId: The ID of the job.
    */
   steps(route: string, messageId: bigint | string, options: QueueStepsOptions = {}): AsyncIterableIterator<Required<QueueStep<Uint8Array>>> {
-    checkOptions(options, ['name', 'finished', 'omitValues', 'scopeToken', 'call', 'signal']);
+    checkOptions(options, ['name', 'finished', 'omitValues', 'scopeToken', 'call', 'shield', 'stopping', 'signal']);
     const $request = (): QueueStepsRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2340,6 +2414,8 @@ export class QueueMethods {
       omitValues: options.omitValues === undefined ? undefined : unlessZero(options.omitValues),
       scopeToken: options.scopeToken === undefined ? undefined : encodeId('scopeToken', options.scopeToken),
       call: options.call === undefined ? undefined : encodeQueueStepCall(options.call),
+      shield: options.shield === undefined ? undefined : unlessZero(options.shield),
+      stopping: options.stopping === undefined ? undefined : unlessZero(options.stopping),
     });
     return paged(this.#engine, queueSteps, route, $request, options.signal, {
       items: ($r, $signal) => withValues(this.#engine, route, $r.steps, 'value', $signal, (one) => decodeQueueStep(this.#engine, one)),
@@ -2379,20 +2455,21 @@ export class QueueMethods {
    * Sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in the
    * order of sending, and may precede it. Without a key, calling again sends a second signal.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-   * queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
+   * queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full, queue.wait_ended.
    * route: The job's queue.
    * messageId: The ID of the job.
    * name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
    * value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max.
    */
   async signal(route: string, messageId: bigint | string, name: string, value: Uint8Array | string, options: QueueSignalOptions = {}): Promise<QueueSignalReceipt> {
-    checkOptions(options, ['key', 'signal']);
+    checkOptions(options, ['key', 'exact', 'signal']);
     const $request = (): QueueSignalRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
       name: name,
       value: copyOf(value, 'value'),
       key: options.key === undefined ? undefined : unlessZero(options.key),
+      exact: options.exact === undefined ? undefined : unlessZero(options.exact),
     });
     return decodeQueueSignalReceipt(this.#engine, await askWithValue(this.#engine, queueSignal, route, $request, options.signal, 'value'));
   }

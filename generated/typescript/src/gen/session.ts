@@ -110,7 +110,10 @@ export const Capability = {
    * running one again, and large values of steps, signals and results.
    */
   jobHistory: 4398046511104n,
-  /** The journal of a flow's calls, and jobs that are delayed because a run has diverged from it. */
+  /**
+   * The journal of a flow's calls, jobs that are delayed because a run has diverged from it, graceful cancels,
+   * restarts, and runs that stay in their worker.
+   */
   flowJournal: 8796093022208n,
 };
 

@@ -20,6 +20,10 @@ export const Attribute = {
   messageId: 'messaging.message.id',
   /** The job's attempt, from 1, in spans only. */
   attempt: 'messaging.fitz.message.attempt',
+  /** The name of a flow's step, in spans only. */
+  stepName: 'messaging.fitz.step.name',
+  /** The try of the step's function in this run, from 1, in spans only. */
+  stepTry: 'messaging.fitz.step.try',
   /** How many messages a batch operation sent or received, in spans only. */
   batchCount: 'messaging.batch.message_count',
   /** Host of the broker. */

@@ -788,6 +788,15 @@ internal static class Bounds
     /// <summary>Steps, per job.</summary>
     public const int QueueStepsMax = 1024;
 
+    /// <summary>Ms, per a flow's wait.</summary>
+    public const long QueueFlowWaitMsMax = 3155760000000;
+
+    /// <summary>Ms, per a flow's wait.</summary>
+    public const int QueueStayMs = 1000;
+
+    /// <summary>Steps, per job.</summary>
+    public const int QueueStayStepsMin = 16;
+
     /// <summary>Bytes, per name of a step.</summary>
     public const int QueueStepNameBytesMax = 128;
 

@@ -49,7 +49,7 @@ public static partial class Methods
         }
         if (name == "queue.cancel")
         {
-            await client.Queue.CancelAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueCancelOptions { Force = v["force"] is { } _someForce ? Parse<bool>(_someForce) : default(bool), FreeSlot = v["free_slot"] is { } _someFreeSlot ? Parse<bool>(_someFreeSlot) : default(bool) }, cancellationToken).ConfigureAwait(false);
+            await client.Queue.CancelAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueCancelOptions { Force = v["force"] is { } _someForce ? Parse<bool>(_someForce) : default(bool), FreeSlot = v["free_slot"] is { } _someFreeSlot ? Parse<bool>(_someFreeSlot) : default(bool), Graceful = v["graceful"] is { } _someGraceful ? Parse<bool>(_someGraceful) : default(bool) }, cancellationToken).ConfigureAwait(false);
             return null;
         }
         if (name == "queue.read_body")
@@ -102,7 +102,7 @@ public static partial class Methods
         }
         if (name == "queue.reschedule")
         {
-            await client.Queue.RescheduleAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueRescheduleOptions { Delay = v["delay"] is { } _someDelay ? Units.Time(Parse<ulong>(_someDelay), 1) : default(TimeSpan), RunAt = v["run_at"] is { } _someRunAt ? Conversions.Instant(Parse<ulong>(_someRunAt)) : default(DateTimeOffset?), EndWait = v["end_wait"] is { } _someEndWait ? Parse<bool>(_someEndWait) : default(bool), ForgetJournal = v["forget_journal"] is { } _someForgetJournal ? Parse<bool>(_someForgetJournal) : default(bool) }, cancellationToken).ConfigureAwait(false);
+            await client.Queue.RescheduleAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueRescheduleOptions { Delay = v["delay"] is { } _someDelay ? Units.Time(Parse<ulong>(_someDelay), 1) : default(TimeSpan), RunAt = v["run_at"] is { } _someRunAt ? Conversions.Instant(Parse<ulong>(_someRunAt)) : default(DateTimeOffset?), EndWait = v["end_wait"] is { } _someEndWait ? Parse<bool>(_someEndWait) : default(bool), ForgetJournal = v["forget_journal"] is { } _someForgetJournal ? Parse<bool>(_someForgetJournal) : default(bool), AdvanceClock = v["advance_clock"] is { } _someAdvanceClock ? Parse<bool>(_someAdvanceClock) : default(bool) }, cancellationToken).ConfigureAwait(false);
             return null;
         }
         if (name == "queue.set_priority")
@@ -136,16 +136,16 @@ public static partial class Methods
         }
         if (name == "queue.set_step")
         {
-            return Show(await client.Queue.SetStepAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<string>(v["name"]!), ParseBytes(v["value"]!), new QueueSetStepOptions { Call = v["call"] is { } _someCall ? ParseQueueStepCall(_someCall) : default(QueueStepCall?) }, cancellationToken).ConfigureAwait(false));
+            return Show(await client.Queue.SetStepAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<string>(v["name"]!), ParseBytes(v["value"]!), new QueueSetStepOptions { Call = v["call"] is { } _someCall ? ParseQueueStepCall(_someCall) : default(QueueStepCall?), Generation = v["generation"] is { } _someGeneration ? Parse<ulong>(_someGeneration) : default(ulong?) }, cancellationToken).ConfigureAwait(false));
         }
         if (name == "queue.await_step")
         {
-            return Show(await client.Queue.AwaitStepAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<ulong>(v["token"]!), Parse<string>(v["name"]!), new QueueAwaitStepOptions { Timeout = v["timeout"] is { } _someTimeout ? Units.Time(Parse<ulong>(_someTimeout), 1) : default(TimeSpan?), Any = v["any"] is { } _someAny ? _someAny.AsArray().Select(item => Parse<string>(item!)).ToArray() : [], ResetAttempts = v["reset_attempts"] is { } _someResetAttempts ? Parse<bool>(_someResetAttempts) : default(bool), Call = v["call"] is { } _someCall ? ParseQueueStepCall(_someCall) : default(QueueStepCall?) }, cancellationToken).ConfigureAwait(false));
+            return Show(await client.Queue.AwaitStepAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<ulong>(v["token"]!), Parse<string>(v["name"]!), new QueueAwaitStepOptions { Timeout = v["timeout"] is { } _someTimeout ? Units.Time(Parse<ulong>(_someTimeout), 1) : default(TimeSpan?), Any = v["any"] is { } _someAny ? _someAny.AsArray().Select(item => Parse<string>(item!)).ToArray() : [], ResetAttempts = v["reset_attempts"] is { } _someResetAttempts ? Parse<bool>(_someResetAttempts) : default(bool), Call = v["call"] is { } _someCall ? ParseQueueStepCall(_someCall) : default(QueueStepCall?), Until = v["until"] is { } _someUntil ? Conversions.Instant(Parse<ulong>(_someUntil)) : default(DateTimeOffset?), Stay = v["stay"] is { } _someStay ? Units.Time(Parse<ulong>(_someStay), 1) : default(TimeSpan) }, cancellationToken).ConfigureAwait(false));
         }
         if (name == "queue.steps")
         {
             List<JsonNode?> all = [];
-            await foreach (var item in client.Queue.StepsAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueStepsOptions { Name = v["name"] is { } _someName ? Parse<string>(_someName) : "", Finished = v["finished"] is { } _someFinished ? Parse<bool>(_someFinished) : default(bool), OmitValues = v["omit_values"] is { } _someOmitValues ? Parse<bool>(_someOmitValues) : default(bool), ScopeToken = v["scope_token"] is { } _someScopeToken ? Parse<ulong>(_someScopeToken) : default(ulong?), Call = v["call"] is { } _someCall ? ParseQueueStepCall(_someCall) : default(QueueStepCall?) }, cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
+            await foreach (var item in client.Queue.StepsAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueStepsOptions { Name = v["name"] is { } _someName ? Parse<string>(_someName) : "", Finished = v["finished"] is { } _someFinished ? Parse<bool>(_someFinished) : default(bool), OmitValues = v["omit_values"] is { } _someOmitValues ? Parse<bool>(_someOmitValues) : default(bool), ScopeToken = v["scope_token"] is { } _someScopeToken ? Parse<ulong>(_someScopeToken) : default(ulong?), Call = v["call"] is { } _someCall ? ParseQueueStepCall(_someCall) : default(QueueStepCall?), Shield = v["shield"] is { } _someShield ? Parse<bool>(_someShield) : default(bool), Stopping = v["stopping"] is { } _someStopping ? Parse<bool>(_someStopping) : default(bool) }, cancellationToken).ConfigureAwait(false)) all.Add(Show(item));
             return ShowList(all);
         }
         if (name == "queue.step_jobs")
@@ -156,7 +156,7 @@ public static partial class Methods
         }
         if (name == "queue.signal")
         {
-            return Show(await client.Queue.SignalAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<string>(v["name"]!), ParseBytes(v["value"]!), new QueueSignalOptions { Key = v["key"] is { } _someKey ? Parse<string>(_someKey) : "" }, cancellationToken).ConfigureAwait(false));
+            return Show(await client.Queue.SignalAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Parse<string>(v["name"]!), ParseBytes(v["value"]!), new QueueSignalOptions { Key = v["key"] is { } _someKey ? Parse<string>(_someKey) : "", Exact = v["exact"] is { } _someExact ? Parse<bool>(_someExact) : default(bool) }, cancellationToken).ConfigureAwait(false));
         }
         if (name == "queue.retry_dead")
         {
@@ -511,6 +511,8 @@ public static partial class Methods
         ["superseded"] = ShowValue(r.Superseded),
         ["history_kept"] = ShowValue(r.HistoryKept),
         ["history_dropped"] = ShowValue(r.HistoryDropped),
+        ["cancel_requested"] = ShowValue(r.CancelRequested),
+        ["restarts"] = ShowValue(r.Restarts),
     };
 
     private static JsonNode Show(QueueStoppedGroup r) => new JsonObject
@@ -555,6 +557,7 @@ public static partial class Methods
     {
         ["state"] = ShowValue(WordsOfQueueAwaitState[r.State]),
         ["value"] = ShowValue(r.Value),
+        ["stayed"] = r.Stayed is { } _someStayed ? ShowValue(_someStayed) : null,
     };
 
     private static readonly Dictionary<QueueStepState, string> WordsOfQueueStepState = new()
@@ -593,6 +596,7 @@ public static partial class Methods
         ["done_at"] = r.DoneAt is { } _someDoneAt ? ShowValue(_someDoneAt) : null,
         ["call"] = r.Call is { } _someCall ? Show(_someCall) : null,
         ["wait_call"] = r.WaitCall is { } _someWaitCall ? Show(_someWaitCall) : null,
+        ["cancelled"] = ShowValue(r.Cancelled),
     };
 
     private static JsonNode Show(QueueStepJob r) => new JsonObject

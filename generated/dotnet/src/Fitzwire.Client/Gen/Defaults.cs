@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0x5f13a388fdb3e355;
+    public const ulong SpecFingerprint = 0x92cbc7582a39a5b6;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -123,4 +123,5 @@ internal static class Defaults
     public const string FlowStoredFailureMessage = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace";
     public const string FlowFailureHeldMessage = "still runs, and the failure of another step waits for it. Give it a timeout";
     public const string FlowStillRunningMessage = "Its function did not return when it was cancelled, so its effect may yet happen";
+    public const string FlowCancelledMessage = "was cancelled, because its job has a graceful cancel";
 }

@@ -188,6 +188,14 @@ public static class ErrorCodes
     /// <summary>The job has finished, and its result is not kept.</summary>
     public const string QueueResultDropped = "queue.result_dropped";
 
+    /// <summary>The wait that a signal names has timed out, was cancelled or has another signal.</summary>
+    public const string QueueWaitEnded = "queue.wait_ended";
+
+    /// <summary>
+    /// The job has a graceful cancel, which ends this step or wait; clean up, and then complete the job.
+    /// </summary>
+    public const string QueueJobCancelled = "queue.job_cancelled";
+
     /// <summary>Another owner holds the lease, and no wait was requested.</summary>
     public const string LeaseHeld = "lease.held";
 
@@ -1026,6 +1034,8 @@ internal static class Errors
         new(4016, "queue.no_history", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
         new(4017, "queue.message_not_finished", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
         new(4018, "queue.result_dropped", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
+        new(4019, "queue.wait_ended", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
+        new(4020, "queue.job_cancelled", Retry.Never, Outcome.Rejected, info => new QueueException(info)),
         new(5001, "lease.held", Retry.Backoff, Outcome.Rejected, info => new LeaseHeldException(info)),
         new(5002, "lease.invalid_fence", Retry.Never, Outcome.Rejected, info => new LeaseFencedException(info)),
         new(5003, "lease.expired", Retry.Never, Outcome.Rejected, info => new LeaseExpiredException(info)),

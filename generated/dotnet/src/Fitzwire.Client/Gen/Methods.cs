@@ -572,6 +572,18 @@ public sealed record QueueJobRecord(ulong Id, QueueJobState State, uint Attempts
     /// body. The default is false.
     /// </summary>
     public bool HistoryDropped { get; init; }
+
+    /// <summary>
+    /// Whether it is unfinished or a dead letter, and a graceful cancel was requested. The default is false. Setting it
+    /// fails with conn.unsupported if the broker lacks the capability flow_journal.
+    /// </summary>
+    public bool CancelRequested { get; init; }
+
+    /// <summary>
+    /// How often the flow of an unfinished job or a dead letter has restarted. The default is 0. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability flow_journal.
+    /// </summary>
+    public ulong Restarts { get; init; }
 }
 
 /// <summary>A group that is paused, or that a dead letter holds.</summary>
@@ -641,6 +653,12 @@ public sealed record QueueAwaitedStep
 
     /// <summary>The step's value, or empty.</summary>
     public required ReadOnlyMemory<byte> Value { get; init; }
+
+    /// <summary>
+    /// Whether the run has stayed through a suspension, so that this reply is a new delivery with the same token. The
+    /// broker may leave it unset.
+    /// </summary>
+    public bool? Stayed { get; init; }
 }
 
 /// <summary>Whether a job that waits for a step can continue.</summary>
@@ -723,6 +741,12 @@ public sealed record QueueStep(string Name, QueueStepState State, bool TimedOut,
     /// unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
     /// </summary>
     public QueueStepCall? WaitCall { get; init; }
+
+    /// <summary>
+    /// Whether a graceful cancel has ended it. The default is false. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability flow_journal.
+    /// </summary>
+    public bool Cancelled { get; init; }
 }
 
 /// <summary>One of the jobs of a step.</summary>
@@ -1646,15 +1670,22 @@ public sealed record QueueCancelOptions
     /// default is false.
     /// </summary>
     public bool FreeSlot { get; init; }
+
+    /// <summary>
+    /// Let the job's flow clean up, children first, and return once that request is durable. It applies to a job in any
+    /// state, and excludes the other options. A second request changes nothing. The default is false. Setting it fails
+    /// with conn.unsupported if the broker lacks the capability flow_journal.
+    /// </summary>
+    public bool Graceful { get; init; }
 }
 
 public partial class QueueClient
 {
     /// <summary>
     /// Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a reserved
-    /// message, is left as it is, and the call fails.
+    /// message, is left as it is, and the call fails. With graceful, a flow runs its clean-up first.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.message_not_waiting, queue.backend_error.
+    /// queue.message_not_waiting, queue.backend_error, queue.retry_blocked.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="messageId">The ID that sending returned.</param>
@@ -1671,6 +1702,7 @@ public partial class QueueClient
                 MessageId = messageId,
                 Force = Conversions.UnlessZero(options.Force),
                 FreeSlot = Conversions.UnlessZero(options.FreeSlot),
+                Graceful = Conversions.UnlessZero(options.Graceful),
             };
         });
         await Engine.AskAsync(Wire.Operations.QueueRemove, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -2191,6 +2223,12 @@ public sealed record QueueRescheduleOptions
     /// conn.unsupported if the broker lacks the capability flow_journal.
     /// </summary>
     public bool ForgetJournal { get; init; }
+
+    /// <summary>
+    /// For tests. Move the job's clock forward by the time that is skipped. The default is false. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability flow_journal.
+    /// </summary>
+    public bool AdvanceClock { get; init; }
 }
 
 public partial class QueueClient
@@ -2218,6 +2256,7 @@ public partial class QueueClient
                 RunAt = options.RunAt is { } _someRunAt ? Conversions.UnixMs("RunAt", _someRunAt) : null,
                 EndWait = Conversions.UnlessZero(options.EndWait),
                 ForgetJournal = Conversions.UnlessZero(options.ForgetJournal),
+                AdvanceClock = Conversions.UnlessZero(options.AdvanceClock),
             };
         });
         await Engine.AskAsync(Wire.Operations.QueueReschedule, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -2454,6 +2493,13 @@ public sealed record QueueSetStepOptions
     /// Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
     /// </summary>
     public QueueStepCall? Call { get; init; }
+
+    /// <summary>
+    /// For the scope flow. The generation that its listing has shown, so that a value from before a restart is
+    /// rejected. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// flow_journal.
+    /// </summary>
+    public ulong? Generation { get; init; }
 }
 
 public partial class QueueClient
@@ -2483,6 +2529,7 @@ public partial class QueueClient
                 Name = name,
                 Value = value.ToArray(),
                 Call = options.Call is { } _someCall ? Conversions.Encode(_someCall, "queue.set_step") : null,
+                Generation = options.Generation is { } _someGeneration ? _someGeneration : null,
             };
         });
         Wire.QueueSetStepRequest _request = Request();
@@ -2517,7 +2564,7 @@ public sealed record QueueAwaitStepOptions
 {
     /// <summary>
     /// How long from now the step times out. Only the first timeout of a step counts. It is a whole number of
-    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The default is
+    /// milliseconds and is never rounded. The maximum is 3155760000000 ms (queue_flow_wait_ms_max). The default is
     /// unset.
     /// </summary>
     public TimeSpan? Timeout { get; init; }
@@ -2538,6 +2585,21 @@ public sealed record QueueAwaitStepOptions
     /// conn.unsupported if the broker lacks the capability flow_journal.
     /// </summary>
     public QueueStepCall? Call { get; init; }
+
+    /// <summary>
+    /// When the step times out, on the job's clock, instead of a timeout. A time in the past means now. It is truncated
+    /// to milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// flow_journal.
+    /// </summary>
+    public DateTimeOffset? Until { get; init; }
+
+    /// <summary>
+    /// For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait.
+    /// It is a whole number of milliseconds and is never rounded. The maximum is 3155760000000 ms
+    /// (queue_flow_wait_ms_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability flow_journal.
+    /// </summary>
+    public TimeSpan Stay { get; init; }
 }
 
 public partial class QueueClient
@@ -2547,7 +2609,7 @@ public partial class QueueClient
     /// job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the step is
     /// done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
+    /// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported, queue.job_cancelled.
     /// </summary>
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
@@ -2570,6 +2632,8 @@ public partial class QueueClient
                 Any = Conversions.UnlessEmpty(options.Any.Select(item => item).ToArray()),
                 ResetAttempts = Conversions.UnlessZero(options.ResetAttempts),
                 Call = options.Call is { } _someCall ? Conversions.Encode(_someCall, "queue.await_step") : null,
+                Until = options.Until is { } _someUntil ? Conversions.UnixMs("Until", _someUntil) : null,
+                Stay = Conversions.UnlessZero(Units.Of<ulong>("Stay", options.Stay, 1)),
             };
         });
         Wire.QueueAwaitStepReply _named = await Engine.AskResendingAsync(Wire.Operations.QueueAwaitStep, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -2606,6 +2670,18 @@ public sealed record QueueStepsOptions
     /// flow_journal.
     /// </summary>
     public QueueStepCall? Call { get; init; }
+
+    /// <summary>
+    /// With name and scope_token. The step's function begins even if a graceful cancel was requested. The default is
+    /// false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    /// </summary>
+    public bool Shield { get; init; }
+
+    /// <summary>
+    /// For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over.
+    /// The default is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    /// </summary>
+    public bool Stopping { get; init; }
 }
 
 public partial class QueueClient
@@ -2615,7 +2691,8 @@ public partial class QueueClient
     /// the handler got it. Each page is read at another moment. It requests each page when the iteration reaches it,
     /// and stops at the first error.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
+    /// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported, queue.inflight_expired,
+    /// queue.job_cancelled.
     /// </summary>
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
@@ -2635,6 +2712,8 @@ public partial class QueueClient
                 OmitValues = Conversions.UnlessZero(options.OmitValues),
                 ScopeToken = options.ScopeToken is { } _someScopeToken ? _someScopeToken : null,
                 Call = options.Call is { } _someCall ? Conversions.Encode(_someCall, "queue.steps") : null,
+                Shield = Conversions.UnlessZero(options.Shield),
+                Stopping = Conversions.UnlessZero(options.Stopping),
             };
         });
         var _listed = Pages.Walk(
@@ -2711,6 +2790,13 @@ public sealed record QueueSignalOptions
     /// (queue_key_bytes_max). The default is empty.
     /// </summary>
     public string Key { get; init; } = "";
+
+    /// <summary>
+    /// The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with
+    /// queue.wait_ended if that wait has timed out, was cancelled or has another signal. The default is false. Setting
+    /// it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    /// </summary>
+    public bool Exact { get; init; }
 }
 
 public partial class QueueClient
@@ -2719,7 +2805,7 @@ public partial class QueueClient
     /// Sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in the
     /// order of sending, and may precede it. Without a key, calling again sends a second signal.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
+    /// queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full, queue.wait_ended.
     /// </summary>
     /// <param name="route">The job's queue.</param>
     /// <param name="messageId">The ID of the job.</param>
@@ -2739,6 +2825,7 @@ public partial class QueueClient
                 Name = name,
                 Value = value.ToArray(),
                 Key = Conversions.UnlessEmpty(options.Key),
+                Exact = Conversions.UnlessZero(options.Exact),
             };
         });
         Wire.QueueSignalRequest _request = Request();
@@ -3726,7 +3813,7 @@ internal static partial class Conversions
         new QueueJobWait(r.Cause) { HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), NotBefore = r.NotBefore is { } _someNotBefore ? Conversions.Instant(_someNotBefore) : default(DateTimeOffset?) };
 
     public static QueueJobRecord Decode(Wire.QueueJobRecord r) =>
-        new QueueJobRecord(r.Id, (QueueJobState)r.State, r.Attempts, r.MaxAttempts, r.Priority, r.Group, r.Unique, r.LastError, r.Progress, new ReadOnlyMemory<byte>(r.Result), r.ResultDropped) { SentAt = r.SentAt is { } _someSentAt ? Conversions.Instant(_someSentAt) : default(DateTimeOffset?), ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), ExpiresAt = r.ExpiresAt is { } _someExpiresAt ? Conversions.Instant(_someExpiresAt) : default(DateTimeOffset?), FinishedAt = r.FinishedAt is { } _someFinishedAt ? Conversions.Instant(_someFinishedAt) : default(DateTimeOffset?), Parent = r.Parent is { } _someParent ? Conversions.Decode(_someParent) : default(QueueParent?), Depth = r.Depth is { } _someDepth ? _someDepth : default(uint?), AwaitedStep = r.AwaitedStep is { } _someAwaitedStep ? _someAwaitedStep : "", Waits = r.Waits is { } _someWaits ? _someWaits.Select(item => Conversions.Decode(item)).ToArray() : [], Superseded = r.Superseded is { } _someSuperseded ? _someSuperseded : default(bool), HistoryKept = r.HistoryKept is { } _someHistoryKept ? _someHistoryKept : default(bool), HistoryDropped = r.HistoryDropped is { } _someHistoryDropped ? _someHistoryDropped : default(bool) };
+        new QueueJobRecord(r.Id, (QueueJobState)r.State, r.Attempts, r.MaxAttempts, r.Priority, r.Group, r.Unique, r.LastError, r.Progress, new ReadOnlyMemory<byte>(r.Result), r.ResultDropped) { SentAt = r.SentAt is { } _someSentAt ? Conversions.Instant(_someSentAt) : default(DateTimeOffset?), ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), ExpiresAt = r.ExpiresAt is { } _someExpiresAt ? Conversions.Instant(_someExpiresAt) : default(DateTimeOffset?), FinishedAt = r.FinishedAt is { } _someFinishedAt ? Conversions.Instant(_someFinishedAt) : default(DateTimeOffset?), Parent = r.Parent is { } _someParent ? Conversions.Decode(_someParent) : default(QueueParent?), Depth = r.Depth is { } _someDepth ? _someDepth : default(uint?), AwaitedStep = r.AwaitedStep is { } _someAwaitedStep ? _someAwaitedStep : "", Waits = r.Waits is { } _someWaits ? _someWaits.Select(item => Conversions.Decode(item)).ToArray() : [], Superseded = r.Superseded is { } _someSuperseded ? _someSuperseded : default(bool), HistoryKept = r.HistoryKept is { } _someHistoryKept ? _someHistoryKept : default(bool), HistoryDropped = r.HistoryDropped is { } _someHistoryDropped ? _someHistoryDropped : default(bool), CancelRequested = r.CancelRequested is { } _someCancelRequested ? _someCancelRequested : default(bool), Restarts = r.Restarts is { } _someRestarts ? _someRestarts : default(ulong) };
 
     public static QueueStoppedGroup Decode(Wire.QueueStoppedGroup r) =>
         new QueueStoppedGroup(r.Group, r.Paused) { PausedUntil = r.PausedUntil is { } _somePausedUntil ? Conversions.Instant(_somePausedUntil) : default(DateTimeOffset?), DeadLetter = r.DeadLetter is { } _someDeadLetter ? _someDeadLetter : default(ulong?) };
@@ -3749,13 +3836,13 @@ internal static partial class Conversions
         new QueueStepCall(r.Follows, r.FollowsWait, r.Threaded, Units.Time(r.Late, 1)) {  };
 
     public static QueueAwaitedStep DecodeQueueAwaitedStep(Wire.QueueAwaitStepReply r) =>
-        new QueueAwaitedStep() { State = (QueueAwaitState)r.State, Value = new ReadOnlyMemory<byte>(r.Value) };
+        new QueueAwaitedStep() { State = (QueueAwaitState)r.State, Value = new ReadOnlyMemory<byte>(r.Value), Stayed = r.Stayed is { } _someStayed ? _someStayed : default(bool?) };
 
     public static QueueStepFailure Decode(Wire.QueueStepFailure r) =>
         new QueueStepFailure(r.ErrorType, r.Reason, r.TimedOut, r.StillRunning, r.Abandoned, Units.Time(r.RanFor, 1)) {  };
 
     public static QueueStep Decode(Wire.QueueStep r) =>
-        new QueueStep(r.Name, (QueueStepState)r.State, r.TimedOut, r.Awaited, r.AllowFailure, r.Jobs, r.Completed, r.Failed) { Deadline = r.Deadline is { } _someDeadline ? Conversions.Instant(_someDeadline) : default(DateTimeOffset?), Value = r.Value is { } _someValue ? new ReadOnlyMemory<byte>(_someValue) : default(ReadOnlyMemory<byte>), Closed = r.Closed is { } _someClosed ? _someClosed : default(bool), Failure = r.Failure is { } _someFailure ? Conversions.Decode(_someFailure) : default(QueueStepFailure?), Any = r.Any is { } _someAny ? _someAny : [], CreatedAt = r.CreatedAt is { } _someCreatedAt ? Conversions.Instant(_someCreatedAt) : default(DateTimeOffset?), DoneAt = r.DoneAt is { } _someDoneAt ? Conversions.Instant(_someDoneAt) : default(DateTimeOffset?), Call = r.Call is { } _someCall ? Conversions.Decode(_someCall) : default(QueueStepCall?), WaitCall = r.WaitCall is { } _someWaitCall ? Conversions.Decode(_someWaitCall) : default(QueueStepCall?) };
+        new QueueStep(r.Name, (QueueStepState)r.State, r.TimedOut, r.Awaited, r.AllowFailure, r.Jobs, r.Completed, r.Failed) { Deadline = r.Deadline is { } _someDeadline ? Conversions.Instant(_someDeadline) : default(DateTimeOffset?), Value = r.Value is { } _someValue ? new ReadOnlyMemory<byte>(_someValue) : default(ReadOnlyMemory<byte>), Closed = r.Closed is { } _someClosed ? _someClosed : default(bool), Failure = r.Failure is { } _someFailure ? Conversions.Decode(_someFailure) : default(QueueStepFailure?), Any = r.Any is { } _someAny ? _someAny : [], CreatedAt = r.CreatedAt is { } _someCreatedAt ? Conversions.Instant(_someCreatedAt) : default(DateTimeOffset?), DoneAt = r.DoneAt is { } _someDoneAt ? Conversions.Instant(_someDoneAt) : default(DateTimeOffset?), Call = r.Call is { } _someCall ? Conversions.Decode(_someCall) : default(QueueStepCall?), WaitCall = r.WaitCall is { } _someWaitCall ? Conversions.Decode(_someWaitCall) : default(QueueStepCall?), Cancelled = r.Cancelled is { } _someCancelled ? _someCancelled : default(bool) };
 
     public static QueueStepJob Decode(Wire.QueueStepJob r) =>
         new QueueStepJob(r.Route, r.Id, (QueueJobState)r.State, new ReadOnlyMemory<byte>(r.Result), r.LastError) {  };

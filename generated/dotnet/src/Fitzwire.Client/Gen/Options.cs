@@ -272,6 +272,12 @@ public sealed record StepOptions
     /// </summary>
     public bool Added { get; init; }
 
+    /// <summary>
+    /// Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call. Give it
+    /// to every step of a clean-up or an undo. The default is false.
+    /// </summary>
+    public bool Shield { get; init; }
+
     /// <summary>Returns these options, or throws config.invalid for the first one that is out of its range.</summary>
     internal StepOptions Checked()
     {

@@ -944,6 +944,12 @@ internal sealed record QueueJobRecord
 
     /// <summary>A result above queue_result_bytes_max, in place of result.</summary>
     public QueueValueFile? ResultFile { get; init; }
+
+    /// <summary>Whether it is unfinished or a dead letter, and a graceful cancel was requested.</summary>
+    public bool? CancelRequested { get; init; }
+
+    /// <summary>How often the flow of an unfinished job or a dead letter has restarted.</summary>
+    public ulong? Restarts { get; init; }
 }
 
 internal static partial class Codecs
@@ -981,47 +987,57 @@ internal static partial class Codecs
         w.Field("progress", "queue_progress_bytes_max").Text(v.Progress, Bounds.QueueProgressBytesMax);
         w.Field("result", "queue_result_bytes_max").Blob(v.Result, Bounds.QueueResultBytesMax);
         w.Flag(v.ResultDropped);
-        if (v.Parent is not null || v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.Parent is not null);
+        if (v.Parent is not null || v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null || v.CancelRequested is not null || v.Restarts is not null) w.Flag(v.Parent is not null);
         if (v.Parent is { } _parent)
         {
             WriteQueueParent(w, _parent);
         }
-        if (v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.Depth is not null);
+        if (v.Depth is not null || v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null || v.CancelRequested is not null || v.Restarts is not null) w.Flag(v.Depth is not null);
         if (v.Depth is { } _depth)
         {
             w.Field("depth", "").U32(_depth);
         }
-        if (v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.AwaitedStep is not null);
+        if (v.AwaitedStep is not null || v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null || v.CancelRequested is not null || v.Restarts is not null) w.Flag(v.AwaitedStep is not null);
         if (v.AwaitedStep is { } _awaitedStep)
         {
             w.Field("awaited_step", "queue_step_name_bytes_max").Text(_awaitedStep, Bounds.QueueStepNameBytesMax);
         }
-        if (v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.Waits is not null);
+        if (v.Waits is not null || v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null || v.CancelRequested is not null || v.Restarts is not null) w.Flag(v.Waits is not null);
         if (v.Waits is { } _waits)
         {
             w.Field("waits", "queue_wait_causes_max", "queue_waits_bytes_max");
             w.U32((uint)_waits.Count);
             w.List(_waits, Bounds.QueueWaitCausesMax, Bounds.QueueWaitsBytesMax, WriteQueueJobWait);
         }
-        if (v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.Superseded is not null);
+        if (v.Superseded is not null || v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null || v.CancelRequested is not null || v.Restarts is not null) w.Flag(v.Superseded is not null);
         if (v.Superseded is { } _superseded)
         {
             w.Flag(_superseded);
         }
-        if (v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.HistoryKept is not null);
+        if (v.HistoryKept is not null || v.HistoryDropped is not null || v.ResultFile is not null || v.CancelRequested is not null || v.Restarts is not null) w.Flag(v.HistoryKept is not null);
         if (v.HistoryKept is { } _historyKept)
         {
             w.Flag(_historyKept);
         }
-        if (v.HistoryDropped is not null || v.ResultFile is not null) w.Flag(v.HistoryDropped is not null);
+        if (v.HistoryDropped is not null || v.ResultFile is not null || v.CancelRequested is not null || v.Restarts is not null) w.Flag(v.HistoryDropped is not null);
         if (v.HistoryDropped is { } _historyDropped)
         {
             w.Flag(_historyDropped);
         }
-        if (v.ResultFile is not null) w.Flag(v.ResultFile is not null);
+        if (v.ResultFile is not null || v.CancelRequested is not null || v.Restarts is not null) w.Flag(v.ResultFile is not null);
         if (v.ResultFile is { } _resultFile)
         {
             WriteQueueValueFile(w, _resultFile);
+        }
+        if (v.CancelRequested is not null || v.Restarts is not null) w.Flag(v.CancelRequested is not null);
+        if (v.CancelRequested is { } _cancelRequested)
+        {
+            w.Flag(_cancelRequested);
+        }
+        if (v.Restarts is not null) w.Flag(v.Restarts is not null);
+        if (v.Restarts is { } _restarts)
+        {
+            w.Field("restarts", "").U64(_restarts);
         }
     }
 
@@ -1050,7 +1066,9 @@ internal static partial class Codecs
         bool? _historyKept = r.More && r.Flag() ? r.Flag() : null;
         bool? _historyDropped = r.More && r.Flag() ? r.Flag() : null;
         QueueValueFile? _resultFile = r.More && r.Flag() ? ReadQueueValueFile(r) : null;
-        return new() { Id = _id, State = _state, Attempts = _attempts, MaxAttempts = _maxAttempts, Priority = _priority, Group = _group, Unique = _unique, SentAt = _sentAt, ReadyAt = _readyAt, ExpiresAt = _expiresAt, FinishedAt = _finishedAt, LastError = _lastError, Progress = _progress, Result = _result, ResultDropped = _resultDropped, Parent = _parent, Depth = _depth, AwaitedStep = _awaitedStep, Waits = _waits, Superseded = _superseded, HistoryKept = _historyKept, HistoryDropped = _historyDropped, ResultFile = _resultFile };
+        bool? _cancelRequested = r.More && r.Flag() ? r.Flag() : null;
+        ulong? _restarts = r.More && r.Flag() ? r.U64() : null;
+        return new() { Id = _id, State = _state, Attempts = _attempts, MaxAttempts = _maxAttempts, Priority = _priority, Group = _group, Unique = _unique, SentAt = _sentAt, ReadyAt = _readyAt, ExpiresAt = _expiresAt, FinishedAt = _finishedAt, LastError = _lastError, Progress = _progress, Result = _result, ResultDropped = _resultDropped, Parent = _parent, Depth = _depth, AwaitedStep = _awaitedStep, Waits = _waits, Superseded = _superseded, HistoryKept = _historyKept, HistoryDropped = _historyDropped, ResultFile = _resultFile, CancelRequested = _cancelRequested, Restarts = _restarts };
     }
 }
 
@@ -1357,6 +1375,9 @@ internal sealed record QueueStep
 
     /// <summary>The journal's entry for the call that has waited for it. It is listed only with scope_token.</summary>
     public QueueStepCall? WaitCall { get; init; }
+
+    /// <summary>Whether a graceful cancel has ended it.</summary>
+    public bool? Cancelled { get; init; }
 }
 
 internal static partial class Codecs
@@ -1564,6 +1585,32 @@ internal static partial class Codecs
         byte[] _result = r.Blob(Bounds.QueueResultBytesMax);
         string _lastError = r.Text(Bounds.QueueReasonBytesMax);
         return new() { Route = _route, Id = _id, State = _state, Result = _result, LastError = _lastError };
+    }
+}
+
+/// <summary>A step whose jobs a reply lists.</summary>
+internal sealed record QueueStepSize
+{
+    /// <summary>Its name; at most queue_step_name_bytes_max bytes.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>How many jobs it has.</summary>
+    public required uint Jobs { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueStepSize(Writer w, QueueStepSize v)
+    {
+        w.Field("name", "queue_step_name_bytes_max").Text(v.Name, Bounds.QueueStepNameBytesMax);
+        w.Field("jobs", "").U32(v.Jobs);
+    }
+
+    public static QueueStepSize ReadQueueStepSize(Reader r)
+    {
+        string _name = r.Text(Bounds.QueueStepNameBytesMax);
+        uint _jobs = r.U32();
+        return new() { Name = _name, Jobs = _jobs };
     }
 }
 
@@ -2233,6 +2280,9 @@ internal sealed record QueueStepFlowJournal
 
     /// <summary>The journal's entry for the call that has waited for it. It is listed only with scope_token.</summary>
     public QueueStepCall? WaitCall { get; init; }
+
+    /// <summary>Whether a graceful cancel has ended it.</summary>
+    public bool? Cancelled { get; init; }
 }
 
 internal static partial class Codecs
@@ -2250,6 +2300,11 @@ internal static partial class Codecs
         {
             WriteQueueStepCall(w, _waitCall);
         }
+        w.Flag(v.Cancelled is not null);
+        if (v.Cancelled is { } _cancelled)
+        {
+            w.Flag(_cancelled);
+        }
     }
 
     public static QueueStepFlowJournal ReadQueueStepFlowJournal(Reader r)
@@ -2257,7 +2312,8 @@ internal static partial class Codecs
         uint _index = r.U32();
         QueueStepCall? _call = r.Flag() ? ReadQueueStepCall(r) : null;
         QueueStepCall? _waitCall = r.Flag() ? ReadQueueStepCall(r) : null;
-        return new() { Index = _index, Call = _call, WaitCall = _waitCall };
+        bool? _cancelled = r.Flag() ? r.Flag() : null;
+        return new() { Index = _index, Call = _call, WaitCall = _waitCall, Cancelled = _cancelled };
     }
 }
 
@@ -3778,7 +3834,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Remove a message that is waiting, or with force one that is reserved.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueRemoveRequest
 {
@@ -3799,6 +3855,12 @@ internal sealed record QueueRemoveRequest
     /// applies to a job that is already cancelled, and without force to one whose worker's session has ended.
     /// </summary>
     public bool? FreeSlot { get; init; }
+
+    /// <summary>
+    /// Let the job's flow clean up, children first, and return once that request is durable. It applies to a job in any
+    /// state, and excludes the other options. A second request changes nothing.
+    /// </summary>
+    public bool? Graceful { get; init; }
 }
 
 internal static partial class Codecs
@@ -3807,15 +3869,20 @@ internal static partial class Codecs
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("message_id", "").U64(v.MessageId);
-        if (v.Force is not null || v.FreeSlot is not null) w.Flag(v.Force is not null);
+        if (v.Force is not null || v.FreeSlot is not null || v.Graceful is not null) w.Flag(v.Force is not null);
         if (v.Force is { } _force)
         {
             w.Flag(_force);
         }
-        if (v.FreeSlot is not null) w.Flag(v.FreeSlot is not null);
+        if (v.FreeSlot is not null || v.Graceful is not null) w.Flag(v.FreeSlot is not null);
         if (v.FreeSlot is { } _freeSlot)
         {
             w.Flag(_freeSlot);
+        }
+        if (v.Graceful is not null) w.Flag(v.Graceful is not null);
+        if (v.Graceful is { } _graceful)
+        {
+            w.Flag(_graceful);
         }
     }
 
@@ -3825,13 +3892,14 @@ internal static partial class Codecs
         ulong _messageId = r.U64();
         bool? _force = r.More && r.Flag() ? r.Flag() : null;
         bool? _freeSlot = r.More && r.Flag() ? r.Flag() : null;
-        return new() { Route = _route, MessageId = _messageId, Force = _force, FreeSlot = _freeSlot };
+        bool? _graceful = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Force = _force, FreeSlot = _freeSlot, Graceful = _graceful };
     }
 }
 
 /// <summary>
 /// Remove a message that is waiting, or with force one that is reserved.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueRemoveReply
 {
@@ -5061,7 +5129,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Change when a waiting job becomes ready.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueRescheduleRequest
 {
@@ -5087,6 +5155,9 @@ internal sealed record QueueRescheduleRequest
     /// A suspended job or a dead letter stays as it is otherwise.
     /// </summary>
     public bool? ForgetJournal { get; init; }
+
+    /// <summary>For tests. Move the job's clock forward by the time that is skipped.</summary>
+    public bool? AdvanceClock { get; init; }
 }
 
 internal static partial class Codecs
@@ -5105,15 +5176,20 @@ internal static partial class Codecs
         {
             w.Field("run_at", "").U64(_runAt);
         }
-        if (v.EndWait is not null || v.ForgetJournal is not null) w.Flag(v.EndWait is not null);
+        if (v.EndWait is not null || v.ForgetJournal is not null || v.AdvanceClock is not null) w.Flag(v.EndWait is not null);
         if (v.EndWait is { } _endWait)
         {
             w.Flag(_endWait);
         }
-        if (v.ForgetJournal is not null) w.Flag(v.ForgetJournal is not null);
+        if (v.ForgetJournal is not null || v.AdvanceClock is not null) w.Flag(v.ForgetJournal is not null);
         if (v.ForgetJournal is { } _forgetJournal)
         {
             w.Flag(_forgetJournal);
+        }
+        if (v.AdvanceClock is not null) w.Flag(v.AdvanceClock is not null);
+        if (v.AdvanceClock is { } _advanceClock)
+        {
+            w.Flag(_advanceClock);
         }
     }
 
@@ -5125,13 +5201,14 @@ internal static partial class Codecs
         ulong? _runAt = r.Flag() ? r.U64() : null;
         bool? _endWait = r.More && r.Flag() ? r.Flag() : null;
         bool? _forgetJournal = r.More && r.Flag() ? r.Flag() : null;
-        return new() { Route = _route, MessageId = _messageId, Delay = _delay, RunAt = _runAt, EndWait = _endWait, ForgetJournal = _forgetJournal };
+        bool? _advanceClock = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Delay = _delay, RunAt = _runAt, EndWait = _endWait, ForgetJournal = _forgetJournal, AdvanceClock = _advanceClock };
     }
 }
 
 /// <summary>
 /// Change when a waiting job becomes ready.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueRescheduleReply
 {
@@ -5555,6 +5632,12 @@ internal sealed record QueueSetStepRequest
 
     /// <summary>For the scope flow. The call's entry in the journal, in case a failover has lost it.</summary>
     public QueueStepCall? Call { get; init; }
+
+    /// <summary>
+    /// For the scope flow. The generation that its listing has shown, so that a value from before a restart is
+    /// rejected.
+    /// </summary>
+    public ulong? Generation { get; init; }
 }
 
 internal static partial class Codecs
@@ -5565,15 +5648,20 @@ internal static partial class Codecs
         w.Field("message_id", "").U64(v.MessageId);
         w.Field("name", "queue_step_name_bytes_max").Text(v.Name, Bounds.QueueStepNameBytesMax);
         w.Field("value", "queue_result_bytes_max").Blob(v.Value, Bounds.QueueResultBytesMax);
-        if (v.ValueFile is not null || v.Call is not null) w.Flag(v.ValueFile is not null);
+        if (v.ValueFile is not null || v.Call is not null || v.Generation is not null) w.Flag(v.ValueFile is not null);
         if (v.ValueFile is { } _valueFile)
         {
             WriteQueueValueFile(w, _valueFile);
         }
-        if (v.Call is not null) w.Flag(v.Call is not null);
+        if (v.Call is not null || v.Generation is not null) w.Flag(v.Call is not null);
         if (v.Call is { } _call)
         {
             WriteQueueStepCall(w, _call);
+        }
+        if (v.Generation is not null) w.Flag(v.Generation is not null);
+        if (v.Generation is { } _generation)
+        {
+            w.Field("generation", "").U64(_generation);
         }
     }
 
@@ -5585,7 +5673,8 @@ internal static partial class Codecs
         byte[] _value = r.Blob(Bounds.QueueResultBytesMax);
         QueueValueFile? _valueFile = r.More && r.Flag() ? ReadQueueValueFile(r) : null;
         QueueStepCall? _call = r.More && r.Flag() ? ReadQueueStepCall(r) : null;
-        return new() { Route = _route, MessageId = _messageId, Name = _name, Value = _value, ValueFile = _valueFile, Call = _call };
+        ulong? _generation = r.More && r.Flag() ? r.U64() : null;
+        return new() { Route = _route, MessageId = _messageId, Name = _name, Value = _value, ValueFile = _valueFile, Call = _call, Generation = _generation };
     }
 }
 
@@ -5638,7 +5727,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Return a step that is done, or else end the reservation and suspend the job until it is.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueAwaitStepRequest
 {
@@ -5656,7 +5745,7 @@ internal sealed record QueueAwaitStepRequest
 
     /// <summary>
     /// How long from now the step times out. Only the first timeout of a step counts; in milliseconds, at most
-    /// queue_retry_delay_ms_max.
+    /// queue_flow_wait_ms_max.
     /// </summary>
     public ulong? Timeout { get; init; }
 
@@ -5671,6 +5760,17 @@ internal sealed record QueueAwaitStepRequest
 
     /// <summary>For the scope flow. The wait's entry in the journal.</summary>
     public QueueStepCall? Call { get; init; }
+
+    /// <summary>
+    /// When the step times out, on the job's clock, instead of a timeout. A time in the past means now.
+    /// </summary>
+    public ulong? Until { get; init; }
+
+    /// <summary>
+    /// For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait;
+    /// in milliseconds, at most queue_flow_wait_ms_max.
+    /// </summary>
+    public ulong? Stay { get; init; }
 }
 
 internal static partial class Codecs
@@ -5684,24 +5784,34 @@ internal static partial class Codecs
         w.Flag(v.Timeout is not null);
         if (v.Timeout is { } _timeout)
         {
-            w.Field("timeout", "queue_retry_delay_ms_max").U64(w.Within(_timeout, 0, Bounds.QueueRetryDelayMsMax));
+            w.Field("timeout", "queue_flow_wait_ms_max").U64(w.Within(_timeout, 0, Bounds.QueueFlowWaitMsMax));
         }
-        if (v.Any is not null || v.ResetAttempts is not null || v.Call is not null) w.Flag(v.Any is not null);
+        if (v.Any is not null || v.ResetAttempts is not null || v.Call is not null || v.Until is not null || v.Stay is not null) w.Flag(v.Any is not null);
         if (v.Any is { } _any)
         {
             w.Field("any", "queue_any_steps_max", "queue_any_bytes_max");
             w.U32((uint)_any.Count);
             w.List(_any, Bounds.QueueAnyStepsMax, Bounds.QueueAnyBytesMax, (w, v) => w.Field("any", "queue_any_bytes_max").Text(v, Bounds.QueueAnyBytesMax));
         }
-        if (v.ResetAttempts is not null || v.Call is not null) w.Flag(v.ResetAttempts is not null);
+        if (v.ResetAttempts is not null || v.Call is not null || v.Until is not null || v.Stay is not null) w.Flag(v.ResetAttempts is not null);
         if (v.ResetAttempts is { } _resetAttempts)
         {
             w.Flag(_resetAttempts);
         }
-        if (v.Call is not null) w.Flag(v.Call is not null);
+        if (v.Call is not null || v.Until is not null || v.Stay is not null) w.Flag(v.Call is not null);
         if (v.Call is { } _call)
         {
             WriteQueueStepCall(w, _call);
+        }
+        if (v.Until is not null || v.Stay is not null) w.Flag(v.Until is not null);
+        if (v.Until is { } _until)
+        {
+            w.Field("until", "").U64(_until);
+        }
+        if (v.Stay is not null) w.Flag(v.Stay is not null);
+        if (v.Stay is { } _stay)
+        {
+            w.Field("stay", "queue_flow_wait_ms_max").U64(w.Within(_stay, 0, Bounds.QueueFlowWaitMsMax));
         }
     }
 
@@ -5711,17 +5821,19 @@ internal static partial class Codecs
         ulong _messageId = r.U64();
         ulong _token = r.U64();
         string _name = r.Text(Bounds.QueueStepNameBytesMax);
-        ulong? _timeout = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueRetryDelayMsMax) : null;
+        ulong? _timeout = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueFlowWaitMsMax) : null;
         IReadOnlyList<string>? _any = r.More && r.Flag() ? r.List(r.U32(), 4, Bounds.QueueAnyStepsMax, Bounds.QueueAnyBytesMax, r => r.Text(Bounds.QueueAnyBytesMax)) : null;
         bool? _resetAttempts = r.More && r.Flag() ? r.Flag() : null;
         QueueStepCall? _call = r.More && r.Flag() ? ReadQueueStepCall(r) : null;
-        return new() { Route = _route, MessageId = _messageId, Token = _token, Name = _name, Timeout = _timeout, Any = _any, ResetAttempts = _resetAttempts, Call = _call };
+        ulong? _until = r.More && r.Flag() ? r.U64() : null;
+        ulong? _stay = r.More && r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueFlowWaitMsMax) : null;
+        return new() { Route = _route, MessageId = _messageId, Token = _token, Name = _name, Timeout = _timeout, Any = _any, ResetAttempts = _resetAttempts, Call = _call, Until = _until, Stay = _stay };
     }
 }
 
 /// <summary>
 /// Return a step that is done, or else end the reservation and suspend the job until it is.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueAwaitStepReply
 {
@@ -5733,6 +5845,11 @@ internal sealed record QueueAwaitStepReply
 
     /// <summary>A value above queue_result_bytes_max, in place of value.</summary>
     public QueueValueFile? ValueFile { get; init; }
+
+    /// <summary>
+    /// Whether the run has stayed through a suspension, so that this reply is a new delivery with the same token.
+    /// </summary>
+    public bool? Stayed { get; init; }
 }
 
 internal static partial class Codecs
@@ -5742,10 +5859,15 @@ internal static partial class Codecs
         w.U8(0);
         w.Field("state", "").U8((byte)w.Known(v.State));
         w.Field("value", "queue_result_bytes_max").Blob(v.Value, Bounds.QueueResultBytesMax);
-        if (v.ValueFile is not null) w.Flag(v.ValueFile is not null);
+        if (v.ValueFile is not null || v.Stayed is not null) w.Flag(v.ValueFile is not null);
         if (v.ValueFile is { } _valueFile)
         {
             WriteQueueValueFile(w, _valueFile);
+        }
+        if (v.Stayed is not null) w.Flag(v.Stayed is not null);
+        if (v.Stayed is { } _stayed)
+        {
+            w.Flag(_stayed);
         }
     }
 
@@ -5755,13 +5877,14 @@ internal static partial class Codecs
         QueueAwaitState _state = r.Known((QueueAwaitState)r.U8());
         byte[] _value = r.Blob(Bounds.QueueResultBytesMax);
         QueueValueFile? _valueFile = r.More && r.Flag() ? ReadQueueValueFile(r) : null;
-        return new() { State = _state, Value = _value, ValueFile = _valueFile };
+        bool? _stayed = r.More && r.Flag() ? r.Flag() : null;
+        return new() { State = _state, Value = _value, ValueFile = _valueFile, Stayed = _stayed };
     }
 }
 
 /// <summary>
 /// Read one page of a job's steps.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueStepsRequest
 {
@@ -5794,6 +5917,16 @@ internal sealed record QueueStepsRequest
     /// begin.
     /// </summary>
     public QueueStepCall? Call { get; init; }
+
+    /// <summary>
+    /// With name and scope_token. The step's function begins even if a graceful cancel was requested.
+    /// </summary>
+    public bool? Shield { get; init; }
+
+    /// <summary>
+    /// For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over.
+    /// </summary>
+    public bool? Stopping { get; init; }
 }
 
 internal static partial class Codecs
@@ -5812,25 +5945,35 @@ internal static partial class Codecs
         {
             w.Field("after", "queue_step_name_bytes_max").Text(_after, Bounds.QueueStepNameBytesMax);
         }
-        if (v.Finished is not null || v.OmitValues is not null || v.ScopeToken is not null || v.Call is not null) w.Flag(v.Finished is not null);
+        if (v.Finished is not null || v.OmitValues is not null || v.ScopeToken is not null || v.Call is not null || v.Shield is not null || v.Stopping is not null) w.Flag(v.Finished is not null);
         if (v.Finished is { } _finished)
         {
             w.Flag(_finished);
         }
-        if (v.OmitValues is not null || v.ScopeToken is not null || v.Call is not null) w.Flag(v.OmitValues is not null);
+        if (v.OmitValues is not null || v.ScopeToken is not null || v.Call is not null || v.Shield is not null || v.Stopping is not null) w.Flag(v.OmitValues is not null);
         if (v.OmitValues is { } _omitValues)
         {
             w.Flag(_omitValues);
         }
-        if (v.ScopeToken is not null || v.Call is not null) w.Flag(v.ScopeToken is not null);
+        if (v.ScopeToken is not null || v.Call is not null || v.Shield is not null || v.Stopping is not null) w.Flag(v.ScopeToken is not null);
         if (v.ScopeToken is { } _scopeToken)
         {
             w.Field("scope_token", "").U64(_scopeToken);
         }
-        if (v.Call is not null) w.Flag(v.Call is not null);
+        if (v.Call is not null || v.Shield is not null || v.Stopping is not null) w.Flag(v.Call is not null);
         if (v.Call is { } _call)
         {
             WriteQueueStepCall(w, _call);
+        }
+        if (v.Shield is not null || v.Stopping is not null) w.Flag(v.Shield is not null);
+        if (v.Shield is { } _shield)
+        {
+            w.Flag(_shield);
+        }
+        if (v.Stopping is not null) w.Flag(v.Stopping is not null);
+        if (v.Stopping is { } _stopping)
+        {
+            w.Flag(_stopping);
         }
     }
 
@@ -5844,13 +5987,15 @@ internal static partial class Codecs
         bool? _omitValues = r.More && r.Flag() ? r.Flag() : null;
         ulong? _scopeToken = r.More && r.Flag() ? r.U64() : null;
         QueueStepCall? _call = r.More && r.Flag() ? ReadQueueStepCall(r) : null;
-        return new() { Route = _route, MessageId = _messageId, Name = _name, After = _after, Finished = _finished, OmitValues = _omitValues, ScopeToken = _scopeToken, Call = _call };
+        bool? _shield = r.More && r.Flag() ? r.Flag() : null;
+        bool? _stopping = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Name = _name, After = _after, Finished = _finished, OmitValues = _omitValues, ScopeToken = _scopeToken, Call = _call, Shield = _shield, Stopping = _stopping };
     }
 }
 
 /// <summary>
 /// Read one page of a job's steps.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueStepsReply
 {
@@ -5864,6 +6009,15 @@ internal sealed record QueueStepsReply
     /// With scope_token. How much longer than usual this run waits for the calls in the journal; in milliseconds.
     /// </summary>
     public ulong? ExtraPatience { get; init; }
+
+    /// <summary>With scope_token. One more than the number of the flow's restarts.</summary>
+    public ulong? Generation { get; init; }
+
+    /// <summary>With name and scope_token. The time on the job's clock.</summary>
+    public ulong? Clock { get; init; }
+
+    /// <summary>With stopping. The function must not begin, and the worker releases the job.</summary>
+    public bool? HandOver { get; init; }
 }
 
 internal static partial class Codecs
@@ -5885,8 +6039,8 @@ internal static partial class Codecs
         });
         var _stepsFlowJournal_split = Writer.Split(v.Steps, (item, index) => item switch
         {
-            QueueStep one when one.Call is not null || one.WaitCall is not null =>
-                new QueueStepFlowJournal { Index = index, Call = one.Call, WaitCall = one.WaitCall },
+            QueueStep one when one.Call is not null || one.WaitCall is not null || one.Cancelled is not null =>
+                new QueueStepFlowJournal { Index = index, Call = one.Call, WaitCall = one.WaitCall, Cancelled = one.Cancelled },
             _ => null,
         });
         w.Flag(v.Next is not null);
@@ -5897,24 +6051,39 @@ internal static partial class Codecs
         w.Field("steps", "queue_batch_max", "reply_value_max");
         w.U32((uint)v.Steps.Count);
         w.List(v.Steps, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStep);
-        if (_stepsFlowScope_split is not null || _stepsJobHistory_split is not null || v.ExtraPatience is not null || _stepsFlowJournal_split is not null) w.Flag(_stepsFlowScope_split is not null);
+        if (_stepsFlowScope_split is not null || _stepsJobHistory_split is not null || v.ExtraPatience is not null || v.Generation is not null || v.Clock is not null || v.HandOver is not null || _stepsFlowJournal_split is not null) w.Flag(_stepsFlowScope_split is not null);
         if (_stepsFlowScope_split is { } _stepsFlowScope)
         {
             w.Field("steps_flow_scope", "queue_batch_max", "reply_value_max");
             w.U32((uint)_stepsFlowScope.Count);
             w.List(_stepsFlowScope, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStepFlowScope);
         }
-        if (_stepsJobHistory_split is not null || v.ExtraPatience is not null || _stepsFlowJournal_split is not null) w.Flag(_stepsJobHistory_split is not null);
+        if (_stepsJobHistory_split is not null || v.ExtraPatience is not null || v.Generation is not null || v.Clock is not null || v.HandOver is not null || _stepsFlowJournal_split is not null) w.Flag(_stepsJobHistory_split is not null);
         if (_stepsJobHistory_split is { } _stepsJobHistory)
         {
             w.Field("steps_job_history", "queue_batch_max", "reply_value_max");
             w.U32((uint)_stepsJobHistory.Count);
             w.List(_stepsJobHistory, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStepJobHistory);
         }
-        if (v.ExtraPatience is not null || _stepsFlowJournal_split is not null) w.Flag(v.ExtraPatience is not null);
+        if (v.ExtraPatience is not null || v.Generation is not null || v.Clock is not null || v.HandOver is not null || _stepsFlowJournal_split is not null) w.Flag(v.ExtraPatience is not null);
         if (v.ExtraPatience is { } _extraPatience)
         {
             w.Field("extra_patience", "").U64(_extraPatience);
+        }
+        if (v.Generation is not null || v.Clock is not null || v.HandOver is not null || _stepsFlowJournal_split is not null) w.Flag(v.Generation is not null);
+        if (v.Generation is { } _generation)
+        {
+            w.Field("generation", "").U64(_generation);
+        }
+        if (v.Clock is not null || v.HandOver is not null || _stepsFlowJournal_split is not null) w.Flag(v.Clock is not null);
+        if (v.Clock is { } _clock)
+        {
+            w.Field("clock", "").U64(_clock);
+        }
+        if (v.HandOver is not null || _stepsFlowJournal_split is not null) w.Flag(v.HandOver is not null);
+        if (v.HandOver is { } _handOver)
+        {
+            w.Flag(_handOver);
         }
         if (_stepsFlowJournal_split is not null) w.Flag(_stepsFlowJournal_split is not null);
         if (_stepsFlowJournal_split is { } _stepsFlowJournal)
@@ -5955,19 +6124,22 @@ internal static partial class Codecs
                 });
         }
         ulong? _extraPatience = r.More && r.Flag() ? r.U64() : null;
+        ulong? _generation = r.More && r.Flag() ? r.U64() : null;
+        ulong? _clock = r.More && r.Flag() ? r.U64() : null;
+        bool? _handOver = r.More && r.Flag() ? r.Flag() : null;
         if (r.More && r.Flag())
         {
             _steps = r.Merge(
                 _steps,
-                r => r.List(r.U32(), 6, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueStepFlowJournal),
+                r => r.List(r.U32(), 7, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueStepFlowJournal),
                 later => later.Index,
                 (item, later) => item switch
                 {
-                    QueueStep one => one with { Call = later.Call, WaitCall = later.WaitCall },
+                    QueueStep one => one with { Call = later.Call, WaitCall = later.WaitCall, Cancelled = later.Cancelled },
                     _ => null,
                 });
         }
-        return new() { Next = _next, Steps = _steps, ExtraPatience = _extraPatience };
+        return new() { Next = _next, Steps = _steps, ExtraPatience = _extraPatience, Generation = _generation, Clock = _clock, HandOver = _handOver };
     }
 }
 
@@ -6131,7 +6303,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Store the failure of a step's function as its result, unless it has one.
-/// Rules: Q-160.
+/// Rules.
 /// </summary>
 internal sealed record QueueFailStepRequest
 {
@@ -6167,6 +6339,9 @@ internal sealed record QueueFailStepRequest
 
     /// <summary>For the scope flow. The call's entry in the journal, in case a failover has lost it.</summary>
     public QueueStepCall? Call { get; init; }
+
+    /// <summary>The failure is the job's graceful cancel. The steps that begin afterwards are its clean-up.</summary>
+    public bool? Cancelled { get; init; }
 }
 
 internal static partial class Codecs
@@ -6183,20 +6358,25 @@ internal static partial class Codecs
         {
             w.Field("follows", "queue_step_name_bytes_max").Text(_follows, Bounds.QueueStepNameBytesMax);
         }
-        if (v.Causes is not null || v.Trace is not null || v.Call is not null) w.Flag(v.Causes is not null);
+        if (v.Causes is not null || v.Trace is not null || v.Call is not null || v.Cancelled is not null) w.Flag(v.Causes is not null);
         if (v.Causes is { } _causes)
         {
             w.Field("causes", "queue_reason_bytes_max").Text(_causes, Bounds.QueueReasonBytesMax);
         }
-        if (v.Trace is not null || v.Call is not null) w.Flag(v.Trace is not null);
+        if (v.Trace is not null || v.Call is not null || v.Cancelled is not null) w.Flag(v.Trace is not null);
         if (v.Trace is { } _trace)
         {
             w.Field("trace", "queue_trace_bytes_max").Text(_trace, Bounds.QueueTraceBytesMax);
         }
-        if (v.Call is not null) w.Flag(v.Call is not null);
+        if (v.Call is not null || v.Cancelled is not null) w.Flag(v.Call is not null);
         if (v.Call is { } _call)
         {
             WriteQueueStepCall(w, _call);
+        }
+        if (v.Cancelled is not null) w.Flag(v.Cancelled is not null);
+        if (v.Cancelled is { } _cancelled)
+        {
+            w.Flag(_cancelled);
         }
     }
 
@@ -6211,13 +6391,14 @@ internal static partial class Codecs
         string? _causes = r.More && r.Flag() ? r.Text(Bounds.QueueReasonBytesMax) : null;
         string? _trace = r.More && r.Flag() ? r.Text(Bounds.QueueTraceBytesMax) : null;
         QueueStepCall? _call = r.More && r.Flag() ? ReadQueueStepCall(r) : null;
-        return new() { Route = _route, MessageId = _messageId, Token = _token, Name = _name, Failure = _failure, Follows = _follows, Causes = _causes, Trace = _trace, Call = _call };
+        bool? _cancelled = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Token = _token, Name = _name, Failure = _failure, Follows = _follows, Causes = _causes, Trace = _trace, Call = _call, Cancelled = _cancelled };
     }
 }
 
 /// <summary>
 /// Store the failure of a step's function as its result, unless it has one.
-/// Rules: Q-160.
+/// Rules.
 /// </summary>
 internal sealed record QueueFailStepReply
 {
@@ -6245,7 +6426,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Give a value to a job's next wait with a name.
-/// Rules: Q-161.
+/// Rules.
 /// </summary>
 internal sealed record QueueSignalRequest
 {
@@ -6269,6 +6450,12 @@ internal sealed record QueueSignalRequest
 
     /// <summary>A value above queue_result_bytes_max, in place of value.</summary>
     public QueueValueFile? ValueFile { get; init; }
+
+    /// <summary>
+    /// The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with
+    /// queue.wait_ended if that wait has timed out, was cancelled or has another signal.
+    /// </summary>
+    public bool? Exact { get; init; }
 }
 
 internal static partial class Codecs
@@ -6284,10 +6471,15 @@ internal static partial class Codecs
         {
             w.Field("key", "queue_key_bytes_max").Text(_key, Bounds.QueueKeyBytesMax);
         }
-        if (v.ValueFile is not null) w.Flag(v.ValueFile is not null);
+        if (v.ValueFile is not null || v.Exact is not null) w.Flag(v.ValueFile is not null);
         if (v.ValueFile is { } _valueFile)
         {
             WriteQueueValueFile(w, _valueFile);
+        }
+        if (v.Exact is not null) w.Flag(v.Exact is not null);
+        if (v.Exact is { } _exact)
+        {
+            w.Flag(_exact);
         }
     }
 
@@ -6299,13 +6491,14 @@ internal static partial class Codecs
         byte[] _value = r.Blob(Bounds.QueueResultBytesMax);
         string? _key = r.Flag() ? r.Text(Bounds.QueueKeyBytesMax) : null;
         QueueValueFile? _valueFile = r.More && r.Flag() ? ReadQueueValueFile(r) : null;
-        return new() { Route = _route, MessageId = _messageId, Name = _name, Value = _value, Key = _key, ValueFile = _valueFile };
+        bool? _exact = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Name = _name, Value = _value, Key = _key, ValueFile = _valueFile, Exact = _exact };
     }
 }
 
 /// <summary>
 /// Give a value to a job's next wait with a name.
-/// Rules: Q-161.
+/// Rules.
 /// </summary>
 internal sealed record QueueSignalReply
 {
@@ -6638,6 +6831,175 @@ internal static partial class Codecs
 }
 
 /// <summary>
+/// End a reservation, and let the job's flow begin again with a new body and without its steps.
+/// Rules.
+/// </summary>
+internal sealed record QueueRestartRequest
+{
+    /// <summary>The job's queue; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The ID of the job.</summary>
+    public required ulong MessageId { get; init; }
+
+    /// <summary>The reservation.</summary>
+    public required ulong Token { get; init; }
+
+    /// <summary>The job's new body; at most record_value_max bytes.</summary>
+    public required byte[] Body { get; init; }
+
+    /// <summary>The generation that a listing of the steps has shown. With it, the request is safe to resend.</summary>
+    public ulong? Generation { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueRestartRequest(Writer w, QueueRestartRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("message_id", "").U64(v.MessageId);
+        w.Field("token", "").U64(v.Token);
+        w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
+        w.Flag(v.Generation is not null);
+        if (v.Generation is { } _generation)
+        {
+            w.Field("generation", "").U64(_generation);
+        }
+    }
+
+    public static QueueRestartRequest ReadQueueRestartRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        ulong _messageId = r.U64();
+        ulong _token = r.U64();
+        byte[] _body = r.Blob(Bounds.RecordValueMax);
+        ulong? _generation = r.Flag() ? r.U64() : null;
+        return new() { Route = _route, MessageId = _messageId, Token = _token, Body = _body, Generation = _generation };
+    }
+}
+
+/// <summary>
+/// End a reservation, and let the job's flow begin again with a new body and without its steps.
+/// Rules.
+/// </summary>
+internal sealed record QueueRestartReply
+{
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueRestartReply(Writer w, QueueRestartReply v)
+    {
+        w.U8(0);
+    }
+
+    public static QueueRestartReply ReadQueueRestartReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        return new() {  };
+    }
+}
+
+/// <summary>
+/// Read the jobs of a closed step and of those after it, so that a replay need not ask for each.
+/// Rules: Q-252.
+/// </summary>
+internal sealed record QueueStepResultsRequest
+{
+    /// <summary>The job's queue; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The ID of the job.</summary>
+    public required ulong MessageId { get; init; }
+
+    /// <summary>The name of the first step. It is not empty; at most queue_step_name_bytes_max bytes.</summary>
+    public required string Name { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueStepResultsRequest(Writer w, QueueStepResultsRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("message_id", "").U64(v.MessageId);
+        w.Field("name", "queue_step_name_bytes_max").Text(v.Name, Bounds.QueueStepNameBytesMax);
+    }
+
+    public static QueueStepResultsRequest ReadQueueStepResultsRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        ulong _messageId = r.U64();
+        string _name = r.Text(Bounds.QueueStepNameBytesMax);
+        return new() { Route = _route, MessageId = _messageId, Name = _name };
+    }
+}
+
+/// <summary>
+/// Read the jobs of a closed step and of those after it, so that a replay need not ask for each.
+/// Rules: Q-252.
+/// </summary>
+internal sealed record QueueStepResultsReply
+{
+    /// <summary>
+    /// The steps whose jobs all fit the reply. The named one may be missing; at most queue_batch_max items, at most
+    /// queue_any_bytes_max bytes.
+    /// </summary>
+    public required IReadOnlyList<QueueStepSize> Steps { get; init; }
+
+    /// <summary>
+    /// Their jobs, one step after another; at most queue_batch_max items, at most reply_value_max bytes.
+    /// </summary>
+    public required IReadOnlyList<QueueStepJob> Jobs { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueStepResultsReply(Writer w, QueueStepResultsReply v)
+    {
+        w.U8(0);
+        var _jobsJobHistory_split = Writer.Split(v.Jobs, (item, index) => item switch
+        {
+            QueueStepJob one when one.ResultFile is not null =>
+                new QueueStepJobJobHistory { Index = index, ResultFile = one.ResultFile },
+            _ => null,
+        });
+        w.Field("steps", "queue_batch_max", "queue_any_bytes_max");
+        w.U32((uint)v.Steps.Count);
+        w.List(v.Steps, Bounds.QueueBatchMax, Bounds.QueueAnyBytesMax, WriteQueueStepSize);
+        w.Field("jobs", "queue_batch_max", "reply_value_max");
+        w.U32((uint)v.Jobs.Count);
+        w.List(v.Jobs, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStepJob);
+        if (_jobsJobHistory_split is not null) w.Flag(_jobsJobHistory_split is not null);
+        if (_jobsJobHistory_split is { } _jobsJobHistory)
+        {
+            w.Field("jobs_job_history", "queue_batch_max", "reply_value_max");
+            w.U32((uint)_jobsJobHistory.Count);
+            w.List(_jobsJobHistory, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueStepJobJobHistory);
+        }
+    }
+
+    public static QueueStepResultsReply ReadQueueStepResultsReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        IReadOnlyList<QueueStepSize> _steps = r.List(r.U32(), 8, Bounds.QueueBatchMax, Bounds.QueueAnyBytesMax, ReadQueueStepSize);
+        IReadOnlyList<QueueStepJob> _jobs = r.List(r.U32(), 21, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueStepJob);
+        if (r.More && r.Flag())
+        {
+            _jobs = r.Merge(
+                _jobs,
+                r => r.List(r.U32(), 5, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueStepJobJobHistory),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueStepJob one => one with { ResultFile = later.ResultFile },
+                    _ => null,
+                });
+        }
+        return new() { Steps = _steps, Jobs = _jobs };
+    }
+}
+
+/// <summary>
 /// A message has become ready.
 /// Rules: Q-19.
 /// </summary>
@@ -6683,7 +7045,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Jobs that the session has reserved were cancelled, purged or paused.
-/// Rules: Q-79.
+/// Rules.
 /// </summary>
 internal sealed record QueueRecall
 {
@@ -6692,6 +7054,11 @@ internal sealed record QueueRecall
 
     /// <summary>They are only paused: release those that have not started, and let the others run.</summary>
     public bool? Paused { get; init; }
+
+    /// <summary>
+    /// They have a graceful cancel: release those that have not started, and cancel the running steps of the others.
+    /// </summary>
+    public bool? Graceful { get; init; }
 }
 
 internal static partial class Codecs
@@ -6701,10 +7068,15 @@ internal static partial class Codecs
         w.Field("message_ids", "queue_batch_max");
         w.U32((uint)v.MessageIds.Count);
         w.List(v.MessageIds, Bounds.QueueBatchMax, Bounds.RecordValueMax, (w, v) => w.Field("message_ids", "").U64(v));
-        if (v.Paused is not null) w.Flag(v.Paused is not null);
+        if (v.Paused is not null || v.Graceful is not null) w.Flag(v.Paused is not null);
         if (v.Paused is { } _paused)
         {
             w.Flag(_paused);
+        }
+        if (v.Graceful is not null) w.Flag(v.Graceful is not null);
+        if (v.Graceful is { } _graceful)
+        {
+            w.Flag(_graceful);
         }
     }
 
@@ -6712,7 +7084,8 @@ internal static partial class Codecs
     {
         IReadOnlyList<ulong> _messageIds = r.List(r.U32(), 8, Bounds.QueueBatchMax, Bounds.RecordValueMax, r => r.U64());
         bool? _paused = r.More && r.Flag() ? r.Flag() : null;
-        return new() { MessageIds = _messageIds, Paused = _paused };
+        bool? _graceful = r.More && r.Flag() ? r.Flag() : null;
+        return new() { MessageIds = _messageIds, Paused = _paused, Graceful = _graceful };
     }
 }
 
@@ -6950,8 +7323,8 @@ internal static partial class Operations
     /// <summary>
     /// Remove a message that is waiting, or with force one that is reserved.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.message_not_waiting, queue.backend_error.
-    /// Rules.
+    /// queue.message_not_waiting, queue.backend_error, queue.retry_blocked.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueRemoveRequest, QueueRemoveReply> QueueRemove = new()
     {
@@ -6961,7 +7334,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs | (request.Force is null ? 0 : Capability.JobControl) | (request.FreeSlot is null ? 0 : Capability.JobEndings),
+        Needs = request => Capability.Jobs | (request.Force is null ? 0 : Capability.JobControl) | (request.FreeSlot is null ? 0 : Capability.JobEndings) | (request.Graceful is null ? 0 : Capability.FlowJournal),
         Request = new(Codecs.WriteQueueRemoveRequest, Codecs.ReadQueueRemoveRequest),
         Reply = new(Codecs.WriteQueueRemoveReply, Codecs.ReadQueueRemoveReply),
     };
@@ -7178,7 +7551,7 @@ internal static partial class Operations
     /// Change when a waiting job becomes ready.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_waiting, queue.backend_error.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueRescheduleRequest, QueueRescheduleReply> QueueReschedule = new()
     {
@@ -7188,7 +7561,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.JobSteering | (request.EndWait is null ? 0 : Capability.FlowScope) | (request.ForgetJournal is null ? 0 : Capability.FlowJournal),
+        Needs = request => Capability.JobSteering | (request.EndWait is null ? 0 : Capability.FlowScope) | (request.ForgetJournal is null ? 0 : Capability.FlowJournal) | (request.AdvanceClock is null ? 0 : Capability.FlowJournal),
         Request = new(Codecs.WriteQueueRescheduleRequest, Codecs.ReadQueueRescheduleRequest),
         Reply = new(Codecs.WriteQueueRescheduleReply, Codecs.ReadQueueRescheduleReply),
     };
@@ -7318,7 +7691,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows | (request.Call is null ? 0 : Capability.FlowJournal) | (request.ValueFile is null ? 0 : Capability.JobHistory),
+        Needs = request => Capability.Flows | (request.Call is null ? 0 : Capability.FlowJournal) | (request.Generation is null ? 0 : Capability.FlowJournal) | (request.ValueFile is null ? 0 : Capability.JobHistory),
         Request = new(Codecs.WriteQueueSetStepRequest, Codecs.ReadQueueSetStepRequest),
         Reply = new(Codecs.WriteQueueSetStepReply, Codecs.ReadQueueSetStepReply),
     };
@@ -7326,8 +7699,8 @@ internal static partial class Operations
     /// <summary>
     /// Return a step that is done, or else end the reservation and suspend the job until it is.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
-    /// Rules.
+    /// queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported, queue.job_cancelled.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueAwaitStepRequest, QueueAwaitStepReply> QueueAwaitStep = new()
     {
@@ -7338,7 +7711,7 @@ internal static partial class Operations
         Priority = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows | (request.Any is null ? 0 : Capability.FlowScope) | (request.ResetAttempts is null ? 0 : Capability.FlowScope) | (request.Call is null ? 0 : Capability.FlowJournal),
+        Needs = request => Capability.Flows | (request.Any is null ? 0 : Capability.FlowScope) | (request.ResetAttempts is null ? 0 : Capability.FlowScope) | (request.Call is null ? 0 : Capability.FlowJournal) | (request.Until is null ? 0 : Capability.FlowJournal) | (request.Stay is null ? 0 : Capability.FlowJournal),
         Request = new(Codecs.WriteQueueAwaitStepRequest, Codecs.ReadQueueAwaitStepRequest),
         Reply = new(Codecs.WriteQueueAwaitStepReply, Codecs.ReadQueueAwaitStepReply),
     };
@@ -7346,8 +7719,9 @@ internal static partial class Operations
     /// <summary>
     /// Read one page of a job's steps.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
-    /// Rules.
+    /// queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported, queue.inflight_expired,
+    /// queue.job_cancelled.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueStepsRequest, QueueStepsReply> QueueSteps = new()
     {
@@ -7357,7 +7731,7 @@ internal static partial class Operations
         ReadOnly = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows | (request.Finished is null ? 0 : Capability.JobHistory) | (request.OmitValues is null ? 0 : Capability.JobHistory) | (request.ScopeToken is null ? 0 : Capability.FlowScope) | (request.Call is null ? 0 : Capability.FlowJournal),
+        Needs = request => Capability.Flows | (request.Finished is null ? 0 : Capability.JobHistory) | (request.OmitValues is null ? 0 : Capability.JobHistory) | (request.ScopeToken is null ? 0 : Capability.FlowScope) | (request.Call is null ? 0 : Capability.FlowJournal) | (request.Shield is null ? 0 : Capability.FlowJournal) | (request.Stopping is null ? 0 : Capability.FlowJournal),
         Request = new(Codecs.WriteQueueStepsRequest, Codecs.ReadQueueStepsRequest),
         Reply = new(Codecs.WriteQueueStepsReply, Codecs.ReadQueueStepsReply),
     };
@@ -7404,7 +7778,7 @@ internal static partial class Operations
     /// Store the failure of a step's function as its result, unless it has one.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.inflight_expired, queue.backend_error, storage.corrupt.
-    /// Rules: Q-160.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueFailStepRequest, QueueFailStepReply> QueueFailStep = new()
     {
@@ -7422,8 +7796,8 @@ internal static partial class Operations
     /// <summary>
     /// Give a value to a job's next wait with a name.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
-    /// Rules: Q-161.
+    /// queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full, queue.wait_ended.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueSignalRequest, QueueSignalReply> QueueSignal = new()
     {
@@ -7433,7 +7807,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.FlowScope | (request.ValueFile is null ? 0 : Capability.JobHistory),
+        Needs = request => Capability.FlowScope | (request.Exact is null ? 0 : Capability.FlowJournal) | (request.ValueFile is null ? 0 : Capability.JobHistory),
         Request = new(Codecs.WriteQueueSignalRequest, Codecs.ReadQueueSignalRequest),
         Reply = new(Codecs.WriteQueueSignalReply, Codecs.ReadQueueSignalReply),
     };
@@ -7534,6 +7908,45 @@ internal static partial class Operations
     };
 
     /// <summary>
+    /// End a reservation, and let the job's flow begin again with a new body and without its steps.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// queue.inflight_expired, queue.backend_error, storage.corrupt.
+    /// Rules.
+    /// </summary>
+    public static readonly Operation<QueueRestartRequest, QueueRestartReply> QueueRestart = new()
+    {
+        Name = "queue.restart",
+        Domain = "queue",
+        Type = 267,
+        ReadOnly = false,
+        Priority = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.FlowJournal,
+        Request = new(Codecs.WriteQueueRestartRequest, Codecs.ReadQueueRestartRequest),
+        Reply = new(Codecs.WriteQueueRestartReply, Codecs.ReadQueueRestartReply),
+    };
+
+    /// <summary>
+    /// Read the jobs of a closed step and of those after it, so that a replay need not ask for each.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+    /// queue.backend_error, storage.corrupt, attachment.unsupported.
+    /// Rules: Q-252.
+    /// </summary>
+    public static readonly Operation<QueueStepResultsRequest, QueueStepResultsReply> QueueStepResults = new()
+    {
+        Name = "queue.step_results",
+        Domain = "queue",
+        Type = 268,
+        ReadOnly = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.FlowJournal,
+        Request = new(Codecs.WriteQueueStepResultsRequest, Codecs.ReadQueueStepResultsRequest),
+        Reply = new(Codecs.WriteQueueStepResultsReply, Codecs.ReadQueueStepResultsReply),
+    };
+
+    /// <summary>
     /// Store one message.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
     /// queue.sequence_gap, queue.message_not_found, attachment.bad_request, attachment.not_found.
@@ -7582,7 +7995,7 @@ internal static partial class Messages
 
     /// <summary>
     /// Jobs that the session has reserved were cancelled, purged or paused.
-    /// Rules: Q-79.
+    /// Rules.
     /// </summary>
     public static readonly Message<QueueRecall> QueueRecall = new(224, Codecs.WriteQueueRecall, Codecs.ReadQueueRecall);
 }

@@ -101,6 +101,8 @@ internal static class Registry
         264 => RecordClass.Request,
         265 => RecordClass.Request,
         266 => RecordClass.Request,
+        267 => RecordClass.Request,
+        268 => RecordClass.Request,
         300 => RecordClass.Request,
         301 => RecordClass.Request,
         302 => RecordClass.Push,

@@ -145,7 +145,10 @@ internal enum Capability : ulong
     /// </summary>
     JobHistory = 0x40000000000,
 
-    /// <summary>The journal of a flow's calls, and jobs that are delayed because a run has diverged from it.</summary>
+    /// <summary>
+    /// The journal of a flow's calls, jobs that are delayed because a run has diverged from it, graceful cancels,
+    /// restarts, and runs that stay in their worker.
+    /// </summary>
     FlowJournal = 0x80000000000,
 }
 

@@ -114,6 +114,9 @@ public static class FitzTelemetry
     /// <summary>Run the handler of one job.</summary>
     public const string QueueProcessOperation = "queue.process";
 
+    /// <summary>Run one try of the function of a flow's step.</summary>
+    public const string QueueStepOperation = "step";
+
     /// <summary>Replace the expiry of a reservation.</summary>
     public const string QueueExtendOperation = "queue.extend";
 
@@ -323,6 +326,12 @@ public static class FitzTelemetry
 
     /// <summary>The job's attempt, from 1, in spans only.</summary>
     public const string AttemptAttribute = "messaging.fitz.message.attempt";
+
+    /// <summary>The name of a flow's step, in spans only.</summary>
+    public const string StepNameAttribute = "messaging.fitz.step.name";
+
+    /// <summary>The try of the step's function in this run, from 1, in spans only.</summary>
+    public const string StepTryAttribute = "messaging.fitz.step.try";
 
     /// <summary>How many messages a batch operation sent or received, in spans only.</summary>
     public const string BatchCountAttribute = "messaging.batch.message_count";

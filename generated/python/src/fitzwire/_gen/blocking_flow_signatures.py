@@ -17,7 +17,7 @@ T = TypeVar("T")
 class Flow:
     """The methods whose keyword arguments come from the specification."""
 
-    def step(self, name: str, fn: FlowFunction[T], type: Kind[T] | None = None, *, attempts: int | None = None, timeout: Seconds | timedelta | None = None, added: bool | None = False) -> T:
+    def step(self, name: str, fn: FlowFunction[T], type: Kind[T] | None = None, *, attempts: int | None = None, timeout: Seconds | timedelta | None = None, added: bool | None = False, shield: bool | None = False) -> T:
         """Returns a step's stored value, after calling fn if there is none: see `fitzwire.Flow.step`.
 
         fn runs in this thread. With a timeout it runs in another one, and should check `cancelled`.
@@ -34,8 +34,10 @@ class Flow:
         added: Says that a deploy has added this step for all jobs, including those that have already passed this point.
         Otherwise such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
         ask the flow whether it is patched instead. The default is false.
+        shield: Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call.
+        Give it to every step of a clean-up or an undo. The default is false.
         """
-        return self._step(name, fn, type, options={"attempts": attempts, "timeout": timeout, "added": added})
+        return self._step(name, fn, type, options={"attempts": attempts, "timeout": timeout, "added": added, "shield": shield})
 
     def _step(self, name: str, fn: FlowFunction[T], type: Kind[T] | None = None, *, options: StepOptions) -> T:
         raise NotImplementedError

@@ -775,6 +775,15 @@ QUEUE_WORKER_PAUSE_MS_MAX: Final = 86400000
 QUEUE_STEPS_MAX: Final = 1024
 """Steps, per job."""
 
+QUEUE_FLOW_WAIT_MS_MAX: Final = 3155760000000
+"""Ms, per a flow's wait."""
+
+QUEUE_STAY_MS: Final = 1000
+"""Ms, per a flow's wait."""
+
+QUEUE_STAY_STEPS_MIN: Final = 16
+"""Steps, per job."""
+
 QUEUE_STEP_NAME_BYTES_MAX: Final = 128
 """Bytes, per name of a step."""
 

@@ -262,6 +262,8 @@ def show_queue_job_record(r: QueueJobRecord) -> Any:
         "superseded": str(r.superseded).lower(),
         "history_kept": str(r.history_kept).lower(),
         "history_dropped": str(r.history_dropped).lower(),
+        "cancel_requested": str(r.cancel_requested).lower(),
+        "restarts": str(r.restarts),
     }
 
 
@@ -315,6 +317,7 @@ def show_queue_awaited_step(r: QueueAwaitedStep) -> Any:
     return {
         "state": r.state,
         "value": r.value.decode(),
+        "stayed": None if r.stayed is None else str(r.stayed).lower(),
     }
 
 
@@ -348,6 +351,7 @@ def show_queue_step(r: QueueStep) -> Any:
         "done_at": None if r.done_at is None else str(_encode_instant("done_at", r.done_at)),
         "call": None if r.call is None else show_queue_step_call(r.call),
         "wait_call": None if r.wait_call is None else show_queue_step_call(r.wait_call),
+        "cancelled": str(r.cancelled).lower(),
     }
 
 
@@ -663,6 +667,8 @@ async def call_Queue_cancel(client: Client, v: dict[str, Any]) -> Any:
         given["force"] = v["force"] == "true"
     if "free_slot" in v:
         given["free_slot"] = v["free_slot"] == "true"
+    if "graceful" in v:
+        given["graceful"] = v["graceful"] == "true"
     await client.queue.cancel(**given)
 
 
@@ -825,6 +831,8 @@ async def call_Queue_reschedule(client: Client, v: dict[str, Any]) -> Any:
         given["end_wait"] = v["end_wait"] == "true"
     if "forget_journal" in v:
         given["forget_journal"] = v["forget_journal"] == "true"
+    if "advance_clock" in v:
+        given["advance_clock"] = v["advance_clock"] == "true"
     await client.queue.reschedule(**given)
 
 
@@ -903,6 +911,8 @@ async def call_Queue_set_step(client: Client, v: dict[str, Any]) -> Any:
         given["value"] = v["value"].encode()
     if "call" in v:
         given["call"] = parse_queue_step_call(v["call"])
+    if "generation" in v:
+        given["generation"] = int(v["generation"])
     return show_queue_step_value(await client.queue.set_step(**given))
 
 
@@ -924,6 +934,10 @@ async def call_Queue_await_step(client: Client, v: dict[str, Any]) -> Any:
         given["reset_attempts"] = v["reset_attempts"] == "true"
     if "call" in v:
         given["call"] = parse_queue_step_call(v["call"])
+    if "until" in v:
+        given["until"] = _decode_instant(int(v["until"]))
+    if "stay" in v:
+        given["stay"] = int(v["stay"]) / 1000
     return show_queue_awaited_step(await client.queue.await_step(**given))
 
 
@@ -943,6 +957,10 @@ async def call_Queue_steps(client: Client, v: dict[str, Any]) -> Any:
         given["scope_token"] = int(v["scope_token"])
     if "call" in v:
         given["call"] = parse_queue_step_call(v["call"])
+    if "shield" in v:
+        given["shield"] = v["shield"] == "true"
+    if "stopping" in v:
+        given["stopping"] = v["stopping"] == "true"
     return [show_queue_step(one) async for one in client.queue.steps(**given)]
 
 
@@ -971,6 +989,8 @@ async def call_Queue_signal(client: Client, v: dict[str, Any]) -> Any:
         given["value"] = v["value"].encode()
     if "key" in v:
         given["key"] = v["key"]
+    if "exact" in v:
+        given["exact"] = v["exact"] == "true"
     return show_queue_signal_receipt(await client.queue.signal(**given))
 
 

@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.6.0"
-SPEC_FINGERPRINT: Final = 0x5F13A388FDB3E355
+SPEC_FINGERPRINT: Final = 0x92CBC7582A39A5B6
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -113,3 +113,4 @@ FLOW_UNHANDLED_FAILURE_MESSAGE: Final = "has failed, and nothing awaits that fai
 FLOW_STORED_FAILURE_MESSAGE: Final = "The handler has acted on this failure, so a retry meets it again. Send a new job, or give the step a value with fitz queue signal --replace"
 FLOW_FAILURE_HELD_MESSAGE: Final = "still runs, and the failure of another step waits for it. Give it a timeout"
 FLOW_STILL_RUNNING_MESSAGE: Final = "Its function did not return when it was cancelled, so its effect may yet happen"
+FLOW_CANCELLED_MESSAGE: Final = "was cancelled, because its job has a graceful cancel"

@@ -277,6 +277,8 @@ REFUSALS: Final[Mapping[int, Meaning]] = {
     4016: Meaning("queue.no_history", QueueError, "never", "rejected"),
     4017: Meaning("queue.message_not_finished", QueueError, "never", "rejected"),
     4018: Meaning("queue.result_dropped", QueueError, "never", "rejected"),
+    4019: Meaning("queue.wait_ended", QueueError, "never", "rejected"),
+    4020: Meaning("queue.job_cancelled", QueueError, "never", "rejected"),
     5001: Meaning("lease.held", LeaseHeld, "backoff", "rejected"),
     5002: Meaning("lease.invalid_fence", LeaseFenced, "never", "rejected"),
     5003: Meaning("lease.expired", LeaseExpired, "never", "rejected"),

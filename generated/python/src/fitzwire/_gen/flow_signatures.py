@@ -19,12 +19,12 @@ class Flow:
     """The methods whose keyword arguments come from the specification."""
 
     @overload
-    def step(self, name: str, fn: Callable[[], Awaitable[T]], type: Kind[T] | None = None, *, attempts: int | None = None, timeout: Seconds | timedelta | None = None, added: bool | None = False) -> Coroutine[Any, Any, T]: ...
+    def step(self, name: str, fn: Callable[[], Awaitable[T]], type: Kind[T] | None = None, *, attempts: int | None = None, timeout: Seconds | timedelta | None = None, added: bool | None = False, shield: bool | None = False) -> Coroutine[Any, Any, T]: ...
 
     @overload
-    def step(self, name: str, fn: Callable[[], T], type: Kind[T] | None = None, *, attempts: int | None = None, timeout: Seconds | timedelta | None = None, added: bool | None = False) -> Coroutine[Any, Any, T]: ...
+    def step(self, name: str, fn: Callable[[], T], type: Kind[T] | None = None, *, attempts: int | None = None, timeout: Seconds | timedelta | None = None, added: bool | None = False, shield: bool | None = False) -> Coroutine[Any, Any, T]: ...
 
-    def step(self, name: str, fn: FlowFunction[T], type: Kind[T] | None = None, *, attempts: int | None = None, timeout: Seconds | timedelta | None = None, added: bool | None = False) -> Coroutine[Any, Any, T]:
+    def step(self, name: str, fn: FlowFunction[T], type: Kind[T] | None = None, *, attempts: int | None = None, timeout: Seconds | timedelta | None = None, added: bool | None = False, shield: bool | None = False) -> Coroutine[Any, Any, T]:
         """Returns a step's stored value. If there is none, it first calls fn and stores what that returns.
 
         fn runs at least once: a crash before its value is stored repeats it. A plain function runs on the event loop,
@@ -64,8 +64,10 @@ class Flow:
         added: Says that a deploy has added this step for all jobs, including those that have already passed this point.
         Otherwise such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
         ask the flow whether it is patched instead. The default is false.
+        shield: Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call.
+        Give it to every step of a clean-up or an undo. The default is false.
         """
-        return self._step(name, fn, type, options={"attempts": attempts, "timeout": timeout, "added": added})
+        return self._step(name, fn, type, options={"attempts": attempts, "timeout": timeout, "added": added, "shield": shield})
 
     def _step(self, name: str, fn: FlowFunction[T], type: Kind[T] | None = None, *, options: StepOptions) -> Coroutine[Any, Any, T]:
         raise NotImplementedError

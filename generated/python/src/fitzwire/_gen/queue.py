@@ -20,6 +20,7 @@ from .bounds import (
     QUEUE_DELAY_SECS_MAX,
     QUEUE_ERROR_TYPE_BYTES_MAX,
     QUEUE_FAILURES_MAX,
+    QUEUE_FLOW_WAIT_MS_MAX,
     QUEUE_GROUP_BYTES_MAX,
     QUEUE_HEADERS_BYTES_MAX,
     QUEUE_HEADERS_MAX,
@@ -795,6 +796,10 @@ class QueueJobRecord:
     """Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body."""
     result_file: QueueValueFile | None = None
     """A result above queue_result_bytes_max, in place of result."""
+    cancel_requested: bool | None = None
+    """Whether it is unfinished or a dead letter, and a graceful cancel was requested."""
+    restarts: int | None = None
+    """How often the flow of an unfinished job or a dead letter has restarted."""
 
 
 def write_queue_job_record(w: Writer, v: QueueJobRecord) -> None:
@@ -824,43 +829,53 @@ def write_queue_job_record(w: Writer, v: QueueJobRecord) -> None:
     if v.parent is not None:
         w.flag(True)
         write_queue_parent(w, v.parent)
-    elif v.depth is not None or v.awaited_step is not None or v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None or v.result_file is not None:
+    elif v.depth is not None or v.awaited_step is not None or v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None or v.result_file is not None or v.cancel_requested is not None or v.restarts is not None:
         w.flag(False)
     if v.depth is not None:
         w.flag(True)
         w.field("depth", "").u32(v.depth)
-    elif v.awaited_step is not None or v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None or v.result_file is not None:
+    elif v.awaited_step is not None or v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None or v.result_file is not None or v.cancel_requested is not None or v.restarts is not None:
         w.flag(False)
     if v.awaited_step is not None:
         w.flag(True)
         w.field("awaited_step", "queue_step_name_bytes_max").text(v.awaited_step, QUEUE_STEP_NAME_BYTES_MAX)
-    elif v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None or v.result_file is not None:
+    elif v.waits is not None or v.superseded is not None or v.history_kept is not None or v.history_dropped is not None or v.result_file is not None or v.cancel_requested is not None or v.restarts is not None:
         w.flag(False)
     if v.waits is not None:
         w.flag(True)
         w.field("waits", "queue_wait_causes_max", "queue_waits_bytes_max")
         w.u32(len(v.waits))
         w.items(v.waits, QUEUE_WAIT_CAUSES_MAX, QUEUE_WAITS_BYTES_MAX, write_queue_job_wait)
-    elif v.superseded is not None or v.history_kept is not None or v.history_dropped is not None or v.result_file is not None:
+    elif v.superseded is not None or v.history_kept is not None or v.history_dropped is not None or v.result_file is not None or v.cancel_requested is not None or v.restarts is not None:
         w.flag(False)
     if v.superseded is not None:
         w.flag(True)
         w.flag(v.superseded)
-    elif v.history_kept is not None or v.history_dropped is not None or v.result_file is not None:
+    elif v.history_kept is not None or v.history_dropped is not None or v.result_file is not None or v.cancel_requested is not None or v.restarts is not None:
         w.flag(False)
     if v.history_kept is not None:
         w.flag(True)
         w.flag(v.history_kept)
-    elif v.history_dropped is not None or v.result_file is not None:
+    elif v.history_dropped is not None or v.result_file is not None or v.cancel_requested is not None or v.restarts is not None:
         w.flag(False)
     if v.history_dropped is not None:
         w.flag(True)
         w.flag(v.history_dropped)
-    elif v.result_file is not None:
+    elif v.result_file is not None or v.cancel_requested is not None or v.restarts is not None:
         w.flag(False)
     if v.result_file is not None:
         w.flag(True)
         write_queue_value_file(w, v.result_file)
+    elif v.cancel_requested is not None or v.restarts is not None:
+        w.flag(False)
+    if v.cancel_requested is not None:
+        w.flag(True)
+        w.flag(v.cancel_requested)
+    elif v.restarts is not None:
+        w.flag(False)
+    if v.restarts is not None:
+        w.flag(True)
+        w.field("restarts", "").u64(v.restarts)
 
 
 def read_queue_job_record(r: Reader) -> QueueJobRecord:
@@ -887,6 +902,8 @@ def read_queue_job_record(r: Reader) -> QueueJobRecord:
     _history_kept = r.flag() if r.more and r.flag() else None
     _history_dropped = r.flag() if r.more and r.flag() else None
     _result_file = read_queue_value_file(r) if r.more and r.flag() else None
+    _cancel_requested = r.flag() if r.more and r.flag() else None
+    _restarts = r.u64() if r.more and r.flag() else None
     return QueueJobRecord(
         id=_id,
         state=_state,
@@ -911,6 +928,8 @@ def read_queue_job_record(r: Reader) -> QueueJobRecord:
         history_kept=_history_kept,
         history_dropped=_history_dropped,
         result_file=_result_file,
+        cancel_requested=_cancel_requested,
+        restarts=_restarts,
     )
 
 
@@ -1149,6 +1168,8 @@ class QueueStep:
     """The journal's entry for the call of step or send that has begun it. It is listed only with scope_token."""
     wait_call: QueueStepCall | None = None
     """The journal's entry for the call that has waited for it. It is listed only with scope_token."""
+    cancelled: bool | None = None
+    """Whether a graceful cancel has ended it."""
 
 
 def write_queue_step(w: Writer, v: QueueStep) -> None:
@@ -1324,6 +1345,27 @@ def read_queue_step_job(r: Reader) -> QueueStepJob:
     _result = r.blob(QUEUE_RESULT_BYTES_MAX)
     _last_error = r.text(QUEUE_REASON_BYTES_MAX)
     return QueueStepJob(route=_route, id=_id, state=_state, result=_result, last_error=_last_error)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueStepSize:
+    """A step whose jobs a reply lists."""
+
+    name: str
+    """Its name; at most queue_step_name_bytes_max bytes."""
+    jobs: int
+    """How many jobs it has."""
+
+
+def write_queue_step_size(w: Writer, v: QueueStepSize) -> None:
+    w.field("name", "queue_step_name_bytes_max").text(v.name, QUEUE_STEP_NAME_BYTES_MAX)
+    w.field("jobs", "").u32(v.jobs)
+
+
+def read_queue_step_size(r: Reader) -> QueueStepSize:
+    _name = r.text(QUEUE_STEP_NAME_BYTES_MAX)
+    _jobs = r.u32()
+    return QueueStepSize(name=_name, jobs=_jobs)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1829,6 +1871,8 @@ class QueueStepFlowJournal:
     """The journal's entry for the call of step or send that has begun it. It is listed only with scope_token."""
     wait_call: QueueStepCall | None = None
     """The journal's entry for the call that has waited for it. It is listed only with scope_token."""
+    cancelled: bool | None = None
+    """Whether a graceful cancel has ended it."""
 
 
 def write_queue_step_flow_journal(w: Writer, v: QueueStepFlowJournal) -> None:
@@ -1839,13 +1883,17 @@ def write_queue_step_flow_journal(w: Writer, v: QueueStepFlowJournal) -> None:
     w.flag(v.wait_call is not None)
     if v.wait_call is not None:
         write_queue_step_call(w, v.wait_call)
+    w.flag(v.cancelled is not None)
+    if v.cancelled is not None:
+        w.flag(v.cancelled)
 
 
 def read_queue_step_flow_journal(r: Reader) -> QueueStepFlowJournal:
     _index = r.u32()
     _call = read_queue_step_call(r) if r.flag() else None
     _wait_call = read_queue_step_call(r) if r.flag() else None
-    return QueueStepFlowJournal(index=_index, call=_call, wait_call=_wait_call)
+    _cancelled = r.flag() if r.flag() else None
+    return QueueStepFlowJournal(index=_index, call=_call, wait_call=_wait_call, cancelled=_cancelled)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -3034,7 +3082,7 @@ def read_queue_peek_reply(r: Reader) -> QueuePeekReply:
 @dataclass(slots=True, kw_only=True)
 class QueueRemoveRequest:
     """Remove a message that is waiting, or with force one that is reserved.
-    Rules: Q-17, Q-52, Q-86.
+    Rules: Q-17, Q-52, Q-86, Q-241.
     """
 
     route: str
@@ -3049,6 +3097,10 @@ class QueueRemoveRequest:
     """Free the job's group, unique key and concurrency slot at once, even if its handler may still run. It also applies
     to a job that is already cancelled, and without force to one whose worker's session has ended.
     """
+    graceful: bool | None = None
+    """Let the job's flow clean up, children first, and return once that request is durable. It applies to a job in any
+    state, and excludes the other options. A second request changes nothing.
+    """
 
 
 def write_queue_remove_request(w: Writer, v: QueueRemoveRequest) -> None:
@@ -3057,11 +3109,16 @@ def write_queue_remove_request(w: Writer, v: QueueRemoveRequest) -> None:
     if v.force is not None:
         w.flag(True)
         w.flag(v.force)
-    elif v.free_slot is not None:
+    elif v.free_slot is not None or v.graceful is not None:
         w.flag(False)
     if v.free_slot is not None:
         w.flag(True)
         w.flag(v.free_slot)
+    elif v.graceful is not None:
+        w.flag(False)
+    if v.graceful is not None:
+        w.flag(True)
+        w.flag(v.graceful)
 
 
 def read_queue_remove_request(r: Reader) -> QueueRemoveRequest:
@@ -3069,13 +3126,20 @@ def read_queue_remove_request(r: Reader) -> QueueRemoveRequest:
     _message_id = r.u64()
     _force = r.flag() if r.more and r.flag() else None
     _free_slot = r.flag() if r.more and r.flag() else None
-    return QueueRemoveRequest(route=_route, message_id=_message_id, force=_force, free_slot=_free_slot)
+    _graceful = r.flag() if r.more and r.flag() else None
+    return QueueRemoveRequest(
+        route=_route,
+        message_id=_message_id,
+        force=_force,
+        free_slot=_free_slot,
+        graceful=_graceful,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueRemoveReply:
     """Remove a message that is waiting, or with force one that is reserved.
-    Rules: Q-17, Q-52, Q-86.
+    Rules: Q-17, Q-52, Q-86, Q-241.
     """
 
 
@@ -4090,7 +4154,7 @@ def read_queue_cancel_group_reply(r: Reader) -> QueueCancelGroupReply:
 @dataclass(slots=True, kw_only=True)
 class QueueRescheduleRequest:
     """Change when a waiting job becomes ready.
-    Rules: Q-103, Q-164.
+    Rules: Q-103, Q-164, Q-249.
     """
 
     route: str
@@ -4107,6 +4171,8 @@ class QueueRescheduleRequest:
     """Also delete the journal of the job's flow, so that changed code continues it unchecked and may repeat an effect.
     A suspended job or a dead letter stays as it is otherwise.
     """
+    advance_clock: bool | None = None
+    """For tests. Move the job's clock forward by the time that is skipped."""
 
 
 def write_queue_reschedule_request(w: Writer, v: QueueRescheduleRequest) -> None:
@@ -4121,11 +4187,16 @@ def write_queue_reschedule_request(w: Writer, v: QueueRescheduleRequest) -> None
     if v.end_wait is not None:
         w.flag(True)
         w.flag(v.end_wait)
-    elif v.forget_journal is not None:
+    elif v.forget_journal is not None or v.advance_clock is not None:
         w.flag(False)
     if v.forget_journal is not None:
         w.flag(True)
         w.flag(v.forget_journal)
+    elif v.advance_clock is not None:
+        w.flag(False)
+    if v.advance_clock is not None:
+        w.flag(True)
+        w.flag(v.advance_clock)
 
 
 def read_queue_reschedule_request(r: Reader) -> QueueRescheduleRequest:
@@ -4135,6 +4206,7 @@ def read_queue_reschedule_request(r: Reader) -> QueueRescheduleRequest:
     _run_at = r.u64() if r.flag() else None
     _end_wait = r.flag() if r.more and r.flag() else None
     _forget_journal = r.flag() if r.more and r.flag() else None
+    _advance_clock = r.flag() if r.more and r.flag() else None
     return QueueRescheduleRequest(
         route=_route,
         message_id=_message_id,
@@ -4142,13 +4214,14 @@ def read_queue_reschedule_request(r: Reader) -> QueueRescheduleRequest:
         run_at=_run_at,
         end_wait=_end_wait,
         forget_journal=_forget_journal,
+        advance_clock=_advance_clock,
     )
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueRescheduleReply:
     """Change when a waiting job becomes ready.
-    Rules: Q-103, Q-164.
+    Rules: Q-103, Q-164, Q-249.
     """
 
 
@@ -4467,6 +4540,8 @@ class QueueSetStepRequest:
     """A value above queue_result_bytes_max, in place of value."""
     call: QueueStepCall | None = None
     """For the scope flow. The call's entry in the journal, in case a failover has lost it."""
+    generation: int | None = None
+    """For the scope flow. The generation that its listing has shown, so that a value from before a restart is rejected."""
 
 
 def write_queue_set_step_request(w: Writer, v: QueueSetStepRequest) -> None:
@@ -4477,11 +4552,16 @@ def write_queue_set_step_request(w: Writer, v: QueueSetStepRequest) -> None:
     if v.value_file is not None:
         w.flag(True)
         write_queue_value_file(w, v.value_file)
-    elif v.call is not None:
+    elif v.call is not None or v.generation is not None:
         w.flag(False)
     if v.call is not None:
         w.flag(True)
         write_queue_step_call(w, v.call)
+    elif v.generation is not None:
+        w.flag(False)
+    if v.generation is not None:
+        w.flag(True)
+        w.field("generation", "").u64(v.generation)
 
 
 def read_queue_set_step_request(r: Reader) -> QueueSetStepRequest:
@@ -4491,6 +4571,7 @@ def read_queue_set_step_request(r: Reader) -> QueueSetStepRequest:
     _value = r.blob(QUEUE_RESULT_BYTES_MAX)
     _value_file = read_queue_value_file(r) if r.more and r.flag() else None
     _call = read_queue_step_call(r) if r.more and r.flag() else None
+    _generation = r.u64() if r.more and r.flag() else None
     return QueueSetStepRequest(
         route=_route,
         message_id=_message_id,
@@ -4498,6 +4579,7 @@ def read_queue_set_step_request(r: Reader) -> QueueSetStepRequest:
         value=_value,
         value_file=_value_file,
         call=_call,
+        generation=_generation,
     )
 
 
@@ -4539,7 +4621,7 @@ def read_queue_set_step_reply(r: Reader) -> QueueSetStepReply:
 @dataclass(slots=True, kw_only=True)
 class QueueAwaitStepRequest:
     """Return a step that is done, or else end the reservation and suspend the job until it is.
-    Rules: Q-132, Q-133, Q-137, Q-139, Q-162, Q-163.
+    Rules: Q-132, Q-133, Q-137, Q-139, Q-162, Q-163, Q-243, Q-249, Q-251.
     """
 
     route: str
@@ -4552,7 +4634,7 @@ class QueueAwaitStepRequest:
     """The name of the step. It is not empty; at most queue_step_name_bytes_max bytes."""
     timeout: int | None = None
     """How long from now the step times out. Only the first timeout of a step counts; in milliseconds, at most
-    queue_retry_delay_ms_max.
+    queue_flow_wait_ms_max.
     """
     any: tuple[str, ...] | None = None
     """Other steps of the job. This step is done when one of them is not open, and its value is that step's name; at
@@ -4562,6 +4644,12 @@ class QueueAwaitStepRequest:
     """If the job is suspended, it gets back its used attempts, and its backoff starts again."""
     call: QueueStepCall | None = None
     """For the scope flow. The wait's entry in the journal."""
+    until: int | None = None
+    """When the step times out, on the job's clock, instead of a timeout. A time in the past means now."""
+    stay: int | None = None
+    """For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait;
+    in milliseconds, at most queue_flow_wait_ms_max.
+    """
 
 
 def write_queue_await_step_request(w: Writer, v: QueueAwaitStepRequest) -> None:
@@ -4571,22 +4659,32 @@ def write_queue_await_step_request(w: Writer, v: QueueAwaitStepRequest) -> None:
     w.field("name", "queue_step_name_bytes_max").text(v.name, QUEUE_STEP_NAME_BYTES_MAX)
     w.flag(v.timeout is not None)
     if v.timeout is not None:
-        w.field("timeout", "queue_retry_delay_ms_max").u64(w.within(v.timeout, 0, QUEUE_RETRY_DELAY_MS_MAX))
+        w.field("timeout", "queue_flow_wait_ms_max").u64(w.within(v.timeout, 0, QUEUE_FLOW_WAIT_MS_MAX))
     if v.any is not None:
         w.flag(True)
         w.field("any", "queue_any_steps_max", "queue_any_bytes_max")
         w.u32(len(v.any))
         w.items(v.any, QUEUE_ANY_STEPS_MAX, QUEUE_ANY_BYTES_MAX, lambda w, v: w.field("any", "queue_any_bytes_max").text(v, QUEUE_ANY_BYTES_MAX))
-    elif v.reset_attempts is not None or v.call is not None:
+    elif v.reset_attempts is not None or v.call is not None or v.until is not None or v.stay is not None:
         w.flag(False)
     if v.reset_attempts is not None:
         w.flag(True)
         w.flag(v.reset_attempts)
-    elif v.call is not None:
+    elif v.call is not None or v.until is not None or v.stay is not None:
         w.flag(False)
     if v.call is not None:
         w.flag(True)
         write_queue_step_call(w, v.call)
+    elif v.until is not None or v.stay is not None:
+        w.flag(False)
+    if v.until is not None:
+        w.flag(True)
+        w.field("until", "").u64(v.until)
+    elif v.stay is not None:
+        w.flag(False)
+    if v.stay is not None:
+        w.flag(True)
+        w.field("stay", "queue_flow_wait_ms_max").u64(w.within(v.stay, 0, QUEUE_FLOW_WAIT_MS_MAX))
 
 
 def read_queue_await_step_request(r: Reader) -> QueueAwaitStepRequest:
@@ -4594,10 +4692,12 @@ def read_queue_await_step_request(r: Reader) -> QueueAwaitStepRequest:
     _message_id = r.u64()
     _token = r.u64()
     _name = r.text(QUEUE_STEP_NAME_BYTES_MAX)
-    _timeout = r.within(r.u64(), 0, QUEUE_RETRY_DELAY_MS_MAX) if r.flag() else None
+    _timeout = r.within(r.u64(), 0, QUEUE_FLOW_WAIT_MS_MAX) if r.flag() else None
     _any = r.items(r.u32(), 4, QUEUE_ANY_STEPS_MAX, QUEUE_ANY_BYTES_MAX, lambda r: r.text(QUEUE_ANY_BYTES_MAX)) if r.more and r.flag() else None
     _reset_attempts = r.flag() if r.more and r.flag() else None
     _call = read_queue_step_call(r) if r.more and r.flag() else None
+    _until = r.u64() if r.more and r.flag() else None
+    _stay = r.within(r.u64(), 0, QUEUE_FLOW_WAIT_MS_MAX) if r.more and r.flag() else None
     return QueueAwaitStepRequest(
         route=_route,
         message_id=_message_id,
@@ -4607,13 +4707,15 @@ def read_queue_await_step_request(r: Reader) -> QueueAwaitStepRequest:
         any=_any,
         reset_attempts=_reset_attempts,
         call=_call,
+        until=_until,
+        stay=_stay,
     )
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueAwaitStepReply:
     """Return a step that is done, or else end the reservation and suspend the job until it is.
-    Rules: Q-132, Q-133, Q-137, Q-139, Q-162, Q-163.
+    Rules: Q-132, Q-133, Q-137, Q-139, Q-162, Q-163, Q-243, Q-249, Q-251.
     """
 
     state: QueueAwaitState
@@ -4622,6 +4724,8 @@ class QueueAwaitStepReply:
     """The step's value, or empty; at most queue_result_bytes_max bytes."""
     value_file: QueueValueFile | None = None
     """A value above queue_result_bytes_max, in place of value."""
+    stayed: bool | None = None
+    """Whether the run has stayed through a suspension, so that this reply is a new delivery with the same token."""
 
 
 def write_queue_await_step_reply(w: Writer, v: QueueAwaitStepReply) -> None:
@@ -4631,6 +4735,11 @@ def write_queue_await_step_reply(w: Writer, v: QueueAwaitStepReply) -> None:
     if v.value_file is not None:
         w.flag(True)
         write_queue_value_file(w, v.value_file)
+    elif v.stayed is not None:
+        w.flag(False)
+    if v.stayed is not None:
+        w.flag(True)
+        w.flag(v.stayed)
 
 
 def read_queue_await_step_reply(r: Reader) -> QueueAwaitStepReply:
@@ -4638,13 +4747,14 @@ def read_queue_await_step_reply(r: Reader) -> QueueAwaitStepReply:
     _state = r.known(r.u8(), QueueAwaitState)
     _value = r.blob(QUEUE_RESULT_BYTES_MAX)
     _value_file = read_queue_value_file(r) if r.more and r.flag() else None
-    return QueueAwaitStepReply(state=_state, value=_value, value_file=_value_file)
+    _stayed = r.flag() if r.more and r.flag() else None
+    return QueueAwaitStepReply(state=_state, value=_value, value_file=_value_file, stayed=_stayed)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueStepsRequest:
     """Read one page of a job's steps.
-    Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210.
+    Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210, Q-243, Q-250.
     """
 
     route: str
@@ -4665,6 +4775,10 @@ class QueueStepsRequest:
     """
     call: QueueStepCall | None = None
     """For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin."""
+    shield: bool | None = None
+    """With name and scope_token. The step's function begins even if a graceful cancel was requested."""
+    stopping: bool | None = None
+    """For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over."""
 
 
 def write_queue_steps_request(w: Writer, v: QueueStepsRequest) -> None:
@@ -4679,21 +4793,31 @@ def write_queue_steps_request(w: Writer, v: QueueStepsRequest) -> None:
     if v.finished is not None:
         w.flag(True)
         w.flag(v.finished)
-    elif v.omit_values is not None or v.scope_token is not None or v.call is not None:
+    elif v.omit_values is not None or v.scope_token is not None or v.call is not None or v.shield is not None or v.stopping is not None:
         w.flag(False)
     if v.omit_values is not None:
         w.flag(True)
         w.flag(v.omit_values)
-    elif v.scope_token is not None or v.call is not None:
+    elif v.scope_token is not None or v.call is not None or v.shield is not None or v.stopping is not None:
         w.flag(False)
     if v.scope_token is not None:
         w.flag(True)
         w.field("scope_token", "").u64(v.scope_token)
-    elif v.call is not None:
+    elif v.call is not None or v.shield is not None or v.stopping is not None:
         w.flag(False)
     if v.call is not None:
         w.flag(True)
         write_queue_step_call(w, v.call)
+    elif v.shield is not None or v.stopping is not None:
+        w.flag(False)
+    if v.shield is not None:
+        w.flag(True)
+        w.flag(v.shield)
+    elif v.stopping is not None:
+        w.flag(False)
+    if v.stopping is not None:
+        w.flag(True)
+        w.flag(v.stopping)
 
 
 def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
@@ -4705,6 +4829,8 @@ def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
     _omit_values = r.flag() if r.more and r.flag() else None
     _scope_token = r.u64() if r.more and r.flag() else None
     _call = read_queue_step_call(r) if r.more and r.flag() else None
+    _shield = r.flag() if r.more and r.flag() else None
+    _stopping = r.flag() if r.more and r.flag() else None
     return QueueStepsRequest(
         route=_route,
         message_id=_message_id,
@@ -4714,13 +4840,15 @@ def read_queue_steps_request(r: Reader) -> QueueStepsRequest:
         omit_values=_omit_values,
         scope_token=_scope_token,
         call=_call,
+        shield=_shield,
+        stopping=_stopping,
     )
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueStepsReply:
     """Read one page of a job's steps.
-    Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210.
+    Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210, Q-243, Q-250.
     """
 
     next: str | None = None
@@ -4729,6 +4857,12 @@ class QueueStepsReply:
     """The steps; at most queue_batch_max items, at most reply_value_max bytes."""
     extra_patience: int | None = None
     """With scope_token. How much longer than usual this run waits for the calls in the journal; in milliseconds."""
+    generation: int | None = None
+    """With scope_token. One more than the number of the flow's restarts."""
+    clock: int | None = None
+    """With name and scope_token. The time on the job's clock."""
+    hand_over: bool | None = None
+    """With stopping. The function must not begin, and the worker releases the job."""
 
 
 def write_queue_steps_reply(w: Writer, v: QueueStepsReply) -> None:
@@ -4744,8 +4878,8 @@ def write_queue_steps_reply(w: Writer, v: QueueStepsReply) -> None:
     _steps_job_history = _steps_job_history or None
     _steps_flow_journal: list[QueueStepFlowJournal] | None = []
     for index, item in enumerate(v.steps):
-        if item.call is not None or item.wait_call is not None:
-            _steps_flow_journal.append(QueueStepFlowJournal(index=index, call=item.call, wait_call=item.wait_call))
+        if item.call is not None or item.wait_call is not None or item.cancelled is not None:
+            _steps_flow_journal.append(QueueStepFlowJournal(index=index, call=item.call, wait_call=item.wait_call, cancelled=item.cancelled))
     _steps_flow_journal = _steps_flow_journal or None
     w.u8(0)
     w.flag(v.next is not None)
@@ -4759,18 +4893,33 @@ def write_queue_steps_reply(w: Writer, v: QueueStepsReply) -> None:
         w.field("steps_flow_scope", "queue_batch_max", "reply_value_max")
         w.u32(len(_steps_flow_scope))
         w.items(_steps_flow_scope, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_step_flow_scope)
-    elif _steps_job_history is not None or v.extra_patience is not None or _steps_flow_journal is not None:
+    elif _steps_job_history is not None or v.extra_patience is not None or v.generation is not None or v.clock is not None or v.hand_over is not None or _steps_flow_journal is not None:
         w.flag(False)
     if _steps_job_history is not None:
         w.flag(True)
         w.field("steps_job_history", "queue_batch_max", "reply_value_max")
         w.u32(len(_steps_job_history))
         w.items(_steps_job_history, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_step_job_history)
-    elif v.extra_patience is not None or _steps_flow_journal is not None:
+    elif v.extra_patience is not None or v.generation is not None or v.clock is not None or v.hand_over is not None or _steps_flow_journal is not None:
         w.flag(False)
     if v.extra_patience is not None:
         w.flag(True)
         w.field("extra_patience", "").u64(v.extra_patience)
+    elif v.generation is not None or v.clock is not None or v.hand_over is not None or _steps_flow_journal is not None:
+        w.flag(False)
+    if v.generation is not None:
+        w.flag(True)
+        w.field("generation", "").u64(v.generation)
+    elif v.clock is not None or v.hand_over is not None or _steps_flow_journal is not None:
+        w.flag(False)
+    if v.clock is not None:
+        w.flag(True)
+        w.field("clock", "").u64(v.clock)
+    elif v.hand_over is not None or _steps_flow_journal is not None:
+        w.flag(False)
+    if v.hand_over is not None:
+        w.flag(True)
+        w.flag(v.hand_over)
     elif _steps_flow_journal is not None:
         w.flag(False)
     if _steps_flow_journal is not None:
@@ -4795,11 +4944,22 @@ def read_queue_steps_reply(r: Reader) -> QueueStepsReply:
             item.done_at = later.done_at
             item.value_file = later.value_file
     _extra_patience = r.u64() if r.more and r.flag() else None
+    _generation = r.u64() if r.more and r.flag() else None
+    _clock = r.u64() if r.more and r.flag() else None
+    _hand_over = r.flag() if r.more and r.flag() else None
     if r.more and r.flag():
-        for later, item in r.later(_steps, lambda: r.items(r.u32(), 6, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_step_flow_journal)):
+        for later, item in r.later(_steps, lambda: r.items(r.u32(), 7, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_step_flow_journal)):
             item.call = later.call
             item.wait_call = later.wait_call
-    return QueueStepsReply(next=_next, steps=_steps, extra_patience=_extra_patience)
+            item.cancelled = later.cancelled
+    return QueueStepsReply(
+        next=_next,
+        steps=_steps,
+        extra_patience=_extra_patience,
+        generation=_generation,
+        clock=_clock,
+        hand_over=_hand_over,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -4919,7 +5079,7 @@ def read_queue_closing_reply(r: Reader) -> QueueClosingReply:
 @dataclass(slots=True, kw_only=True)
 class QueueFailStepRequest:
     """Store the failure of a step's function as its result, unless it has one.
-    Rules: Q-160.
+    Rules: Q-160, Q-243.
     """
 
     route: str
@@ -4944,6 +5104,8 @@ class QueueFailStepRequest:
     """The stack trace. It is stored among the job's failures; at most queue_trace_bytes_max bytes."""
     call: QueueStepCall | None = None
     """For the scope flow. The call's entry in the journal, in case a failover has lost it."""
+    cancelled: bool | None = None
+    """The failure is the job's graceful cancel. The steps that begin afterwards are its clean-up."""
 
 
 def write_queue_fail_step_request(w: Writer, v: QueueFailStepRequest) -> None:
@@ -4958,16 +5120,21 @@ def write_queue_fail_step_request(w: Writer, v: QueueFailStepRequest) -> None:
     if v.causes is not None:
         w.flag(True)
         w.field("causes", "queue_reason_bytes_max").text(v.causes, QUEUE_REASON_BYTES_MAX)
-    elif v.trace is not None or v.call is not None:
+    elif v.trace is not None or v.call is not None or v.cancelled is not None:
         w.flag(False)
     if v.trace is not None:
         w.flag(True)
         w.field("trace", "queue_trace_bytes_max").text(v.trace, QUEUE_TRACE_BYTES_MAX)
-    elif v.call is not None:
+    elif v.call is not None or v.cancelled is not None:
         w.flag(False)
     if v.call is not None:
         w.flag(True)
         write_queue_step_call(w, v.call)
+    elif v.cancelled is not None:
+        w.flag(False)
+    if v.cancelled is not None:
+        w.flag(True)
+        w.flag(v.cancelled)
 
 
 def read_queue_fail_step_request(r: Reader) -> QueueFailStepRequest:
@@ -4980,6 +5147,7 @@ def read_queue_fail_step_request(r: Reader) -> QueueFailStepRequest:
     _causes = r.text(QUEUE_REASON_BYTES_MAX) if r.more and r.flag() else None
     _trace = r.text(QUEUE_TRACE_BYTES_MAX) if r.more and r.flag() else None
     _call = read_queue_step_call(r) if r.more and r.flag() else None
+    _cancelled = r.flag() if r.more and r.flag() else None
     return QueueFailStepRequest(
         route=_route,
         message_id=_message_id,
@@ -4990,13 +5158,14 @@ def read_queue_fail_step_request(r: Reader) -> QueueFailStepRequest:
         causes=_causes,
         trace=_trace,
         call=_call,
+        cancelled=_cancelled,
     )
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueFailStepReply:
     """Store the failure of a step's function as its result, unless it has one.
-    Rules: Q-160.
+    Rules: Q-160, Q-243.
     """
 
     stored: bool
@@ -5017,7 +5186,7 @@ def read_queue_fail_step_reply(r: Reader) -> QueueFailStepReply:
 @dataclass(slots=True, kw_only=True)
 class QueueSignalRequest:
     """Give a value to a job's next wait with a name.
-    Rules: Q-161.
+    Rules: Q-161, Q-248.
     """
 
     route: str
@@ -5034,6 +5203,10 @@ class QueueSignalRequest:
     """
     value_file: QueueValueFile | None = None
     """A value above queue_result_bytes_max, in place of value."""
+    exact: bool | None = None
+    """The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with
+    queue.wait_ended if that wait has timed out, was cancelled or has another signal.
+    """
 
 
 def write_queue_signal_request(w: Writer, v: QueueSignalRequest) -> None:
@@ -5047,6 +5220,11 @@ def write_queue_signal_request(w: Writer, v: QueueSignalRequest) -> None:
     if v.value_file is not None:
         w.flag(True)
         write_queue_value_file(w, v.value_file)
+    elif v.exact is not None:
+        w.flag(False)
+    if v.exact is not None:
+        w.flag(True)
+        w.flag(v.exact)
 
 
 def read_queue_signal_request(r: Reader) -> QueueSignalRequest:
@@ -5056,6 +5234,7 @@ def read_queue_signal_request(r: Reader) -> QueueSignalRequest:
     _value = r.blob(QUEUE_RESULT_BYTES_MAX)
     _key = r.text(QUEUE_KEY_BYTES_MAX) if r.flag() else None
     _value_file = read_queue_value_file(r) if r.more and r.flag() else None
+    _exact = r.flag() if r.more and r.flag() else None
     return QueueSignalRequest(
         route=_route,
         message_id=_message_id,
@@ -5063,13 +5242,14 @@ def read_queue_signal_request(r: Reader) -> QueueSignalRequest:
         value=_value,
         key=_key,
         value_file=_value_file,
+        exact=_exact,
     )
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueSignalReply:
     """Give a value to a job's next wait with a name.
-    Rules: Q-161.
+    Rules: Q-161, Q-248.
     """
 
     step: str
@@ -5324,6 +5504,130 @@ def read_queue_rerun_reply(r: Reader) -> QueueRerunReply:
 
 
 @dataclass(slots=True, kw_only=True)
+class QueueRestartRequest:
+    """End a reservation, and let the job's flow begin again with a new body and without its steps.
+    Rules: Q-245, Q-246.
+    """
+
+    route: str
+    """The job's queue; at most route_bytes_max bytes."""
+    message_id: int
+    """The ID of the job."""
+    token: int
+    """The reservation."""
+    body: bytes
+    """The job's new body; at most record_value_max bytes."""
+    generation: int | None = None
+    """The generation that a listing of the steps has shown. With it, the request is safe to resend."""
+
+
+def write_queue_restart_request(w: Writer, v: QueueRestartRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+    w.field("token", "").u64(v.token)
+    w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
+    w.flag(v.generation is not None)
+    if v.generation is not None:
+        w.field("generation", "").u64(v.generation)
+
+
+def read_queue_restart_request(r: Reader) -> QueueRestartRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    _token = r.u64()
+    _body = r.blob(RECORD_VALUE_MAX)
+    _generation = r.u64() if r.flag() else None
+    return QueueRestartRequest(route=_route, message_id=_message_id, token=_token, body=_body, generation=_generation)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueRestartReply:
+    """End a reservation, and let the job's flow begin again with a new body and without its steps.
+    Rules: Q-245, Q-246.
+    """
+
+
+def write_queue_restart_reply(w: Writer, v: QueueRestartReply) -> None:
+    w.u8(0)
+
+
+def read_queue_restart_reply(r: Reader) -> QueueRestartReply:
+    r.constant(r.u8(), 0)
+    return QueueRestartReply()
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueStepResultsRequest:
+    """Read the jobs of a closed step and of those after it, so that a replay need not ask for each.
+    Rules: Q-252.
+    """
+
+    route: str
+    """The job's queue; at most route_bytes_max bytes."""
+    message_id: int
+    """The ID of the job."""
+    name: str
+    """The name of the first step. It is not empty; at most queue_step_name_bytes_max bytes."""
+
+
+def write_queue_step_results_request(w: Writer, v: QueueStepResultsRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+    w.field("name", "queue_step_name_bytes_max").text(v.name, QUEUE_STEP_NAME_BYTES_MAX)
+
+
+def read_queue_step_results_request(r: Reader) -> QueueStepResultsRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    _name = r.text(QUEUE_STEP_NAME_BYTES_MAX)
+    return QueueStepResultsRequest(route=_route, message_id=_message_id, name=_name)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueStepResultsReply:
+    """Read the jobs of a closed step and of those after it, so that a replay need not ask for each.
+    Rules: Q-252.
+    """
+
+    steps: tuple[QueueStepSize, ...]
+    """The steps whose jobs all fit the reply. The named one may be missing; at most queue_batch_max items, at most
+    queue_any_bytes_max bytes.
+    """
+    jobs: tuple[QueueStepJob, ...]
+    """Their jobs, one step after another; at most queue_batch_max items, at most reply_value_max bytes."""
+
+
+def write_queue_step_results_reply(w: Writer, v: QueueStepResultsReply) -> None:
+    _jobs_job_history: list[QueueStepJobJobHistory] | None = []
+    for index, item in enumerate(v.jobs):
+        if item.result_file is not None:
+            _jobs_job_history.append(QueueStepJobJobHistory(index=index, result_file=item.result_file))
+    _jobs_job_history = _jobs_job_history or None
+    w.u8(0)
+    w.field("steps", "queue_batch_max", "queue_any_bytes_max")
+    w.u32(len(v.steps))
+    w.items(v.steps, QUEUE_BATCH_MAX, QUEUE_ANY_BYTES_MAX, write_queue_step_size)
+    w.field("jobs", "queue_batch_max", "reply_value_max")
+    w.u32(len(v.jobs))
+    w.items(v.jobs, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_step_job)
+    if _jobs_job_history is not None:
+        w.flag(True)
+        w.field("jobs_job_history", "queue_batch_max", "reply_value_max")
+        w.u32(len(_jobs_job_history))
+        w.items(_jobs_job_history, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_step_job_job_history)
+
+
+def read_queue_step_results_reply(r: Reader) -> QueueStepResultsReply:
+    r.constant(r.u8(), 0)
+    _steps = r.items(r.u32(), 8, QUEUE_BATCH_MAX, QUEUE_ANY_BYTES_MAX, read_queue_step_size)
+    _jobs = r.items(r.u32(), 21, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_step_job)
+    if r.more and r.flag():
+        for later, item in r.later(_jobs, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_step_job_job_history)):
+            item.result_file = later.result_file
+    return QueueStepResultsReply(steps=_steps, jobs=_jobs)
+
+
+@dataclass(slots=True, kw_only=True)
 class QueueNotify:
     """A message has become ready.
     Rules: Q-19.
@@ -5367,13 +5671,15 @@ def read_queue_notify(r: Reader) -> QueueNotify:
 @dataclass(slots=True, kw_only=True)
 class QueueRecall:
     """Jobs that the session has reserved were cancelled, purged or paused.
-    Rules: Q-79.
+    Rules: Q-79, Q-242.
     """
 
     message_ids: tuple[int, ...]
     """Their IDs; at most queue_batch_max items."""
     paused: bool | None = None
     """They are only paused: release those that have not started, and let the others run."""
+    graceful: bool | None = None
+    """They have a graceful cancel: release those that have not started, and cancel the running steps of the others."""
 
 
 def write_queue_recall(w: Writer, v: QueueRecall) -> None:
@@ -5383,12 +5689,18 @@ def write_queue_recall(w: Writer, v: QueueRecall) -> None:
     if v.paused is not None:
         w.flag(True)
         w.flag(v.paused)
+    elif v.graceful is not None:
+        w.flag(False)
+    if v.graceful is not None:
+        w.flag(True)
+        w.flag(v.graceful)
 
 
 def read_queue_recall(r: Reader) -> QueueRecall:
     _message_ids = r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda r: r.u64())
     _paused = r.flag() if r.more and r.flag() else None
-    return QueueRecall(message_ids=_message_ids, paused=_paused)
+    _graceful = r.flag() if r.more and r.flag() else None
+    return QueueRecall(message_ids=_message_ids, paused=_paused, graceful=_graceful)
 
 QUEUE_ENQUEUE: Final[Operation[QueueEnqueueRequest, QueueEnqueueReply]] = Operation(
     name="queue.send",
@@ -5599,14 +5911,14 @@ QUEUE_REMOVE: Final[Operation[QueueRemoveRequest, QueueRemoveReply]] = Operation
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS | (0 if request.force is None else Capability.JOB_CONTROL) | (0 if request.free_slot is None else Capability.JOB_ENDINGS),
+    needs=lambda request: Capability.JOBS | (0 if request.force is None else Capability.JOB_CONTROL) | (0 if request.free_slot is None else Capability.JOB_ENDINGS) | (0 if request.graceful is None else Capability.FLOW_JOURNAL),
     request=Codec(write=write_queue_remove_request, read=read_queue_remove_request),
     reply=Codec(write=write_queue_remove_reply, read=read_queue_remove_reply),
 )
 """Remove a message that is waiting, or with force one that is reserved.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-queue.message_not_waiting, queue.backend_error.
-Rules: Q-17, Q-52, Q-86.
+queue.message_not_waiting, queue.backend_error, queue.retry_blocked.
+Rules: Q-17, Q-52, Q-86, Q-241.
 """
 
 QUEUE_READ_BODY: Final[Operation[QueueReadBodyRequest, QueueReadBodyReply]] = Operation(
@@ -5803,14 +6115,14 @@ QUEUE_RESCHEDULE: Final[Operation[QueueRescheduleRequest, QueueRescheduleReply]]
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOB_STEERING | (0 if request.end_wait is None else Capability.FLOW_SCOPE) | (0 if request.forget_journal is None else Capability.FLOW_JOURNAL),
+    needs=lambda request: Capability.JOB_STEERING | (0 if request.end_wait is None else Capability.FLOW_SCOPE) | (0 if request.forget_journal is None else Capability.FLOW_JOURNAL) | (0 if request.advance_clock is None else Capability.FLOW_JOURNAL),
     request=Codec(write=write_queue_reschedule_request, read=read_queue_reschedule_request),
     reply=Codec(write=write_queue_reschedule_reply, read=read_queue_reschedule_reply),
 )
 """Change when a waiting job becomes ready.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 queue.message_not_waiting, queue.backend_error.
-Rules: Q-103, Q-164.
+Rules: Q-103, Q-164, Q-249.
 """
 
 QUEUE_SET_PRIORITY: Final[Operation[QueueSetPriorityRequest, QueueSetPriorityReply]] = Operation(
@@ -5918,7 +6230,7 @@ QUEUE_SET_STEP: Final[Operation[QueueSetStepRequest, QueueSetStepReply]] = Opera
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOWS | (0 if request.call is None else Capability.FLOW_JOURNAL),
+    needs=lambda request: Capability.FLOWS | (0 if request.call is None else Capability.FLOW_JOURNAL) | (0 if request.generation is None else Capability.FLOW_JOURNAL),
     request=Codec(write=write_queue_set_step_request, read=read_queue_set_step_request),
     reply=Codec(write=write_queue_set_step_reply, read=read_queue_set_step_reply),
 )
@@ -5937,14 +6249,14 @@ QUEUE_AWAIT_STEP: Final[Operation[QueueAwaitStepRequest, QueueAwaitStepReply]] =
     priority=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOWS | (0 if request.any is None else Capability.FLOW_SCOPE) | (0 if request.reset_attempts is None else Capability.FLOW_SCOPE) | (0 if request.call is None else Capability.FLOW_JOURNAL),
+    needs=lambda request: Capability.FLOWS | (0 if request.any is None else Capability.FLOW_SCOPE) | (0 if request.reset_attempts is None else Capability.FLOW_SCOPE) | (0 if request.call is None else Capability.FLOW_JOURNAL) | (0 if request.until is None else Capability.FLOW_JOURNAL) | (0 if request.stay is None else Capability.FLOW_JOURNAL),
     request=Codec(write=write_queue_await_step_request, read=read_queue_await_step_request),
     reply=Codec(write=write_queue_await_step_reply, read=read_queue_await_step_reply),
 )
 """Return a step that is done, or else end the reservation and suspend the job until it is.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
-Rules: Q-132, Q-133, Q-137, Q-139, Q-162, Q-163.
+queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported, queue.job_cancelled.
+Rules: Q-132, Q-133, Q-137, Q-139, Q-162, Q-163, Q-243, Q-249, Q-251.
 """
 
 QUEUE_STEPS: Final[Operation[QueueStepsRequest, QueueStepsReply]] = Operation(
@@ -5954,14 +6266,15 @@ QUEUE_STEPS: Final[Operation[QueueStepsRequest, QueueStepsReply]] = Operation(
     read_only=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOWS | (0 if request.finished is None else Capability.JOB_HISTORY) | (0 if request.omit_values is None else Capability.JOB_HISTORY) | (0 if request.scope_token is None else Capability.FLOW_SCOPE) | (0 if request.call is None else Capability.FLOW_JOURNAL),
+    needs=lambda request: Capability.FLOWS | (0 if request.finished is None else Capability.JOB_HISTORY) | (0 if request.omit_values is None else Capability.JOB_HISTORY) | (0 if request.scope_token is None else Capability.FLOW_SCOPE) | (0 if request.call is None else Capability.FLOW_JOURNAL) | (0 if request.shield is None else Capability.FLOW_JOURNAL) | (0 if request.stopping is None else Capability.FLOW_JOURNAL),
     request=Codec(write=write_queue_steps_request, read=read_queue_steps_request),
     reply=Codec(write=write_queue_steps_reply, read=read_queue_steps_reply),
 )
 """Read one page of a job's steps.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
-Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210.
+queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported, queue.inflight_expired,
+queue.job_cancelled.
+Rules: Q-130, Q-134, Q-165, Q-166, Q-167, Q-208, Q-210, Q-243, Q-250.
 """
 
 QUEUE_STEP_JOBS: Final[Operation[QueueStepJobsRequest, QueueStepJobsReply]] = Operation(
@@ -6011,7 +6324,7 @@ QUEUE_FAIL_STEP: Final[Operation[QueueFailStepRequest, QueueFailStepReply]] = Op
 """Store the failure of a step's function as its result, unless it has one.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 queue.inflight_expired, queue.backend_error, storage.corrupt.
-Rules: Q-160.
+Rules: Q-160, Q-243.
 """
 
 QUEUE_SIGNAL: Final[Operation[QueueSignalRequest, QueueSignalReply]] = Operation(
@@ -6021,14 +6334,14 @@ QUEUE_SIGNAL: Final[Operation[QueueSignalRequest, QueueSignalReply]] = Operation
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOW_SCOPE,
+    needs=lambda request: Capability.FLOW_SCOPE | (0 if request.exact is None else Capability.FLOW_JOURNAL),
     request=Codec(write=write_queue_signal_request, read=read_queue_signal_request),
     reply=Codec(write=write_queue_signal_reply, read=read_queue_signal_reply),
 )
 """Give a value to a job's next wait with a name.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
-Rules: Q-161.
+queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full, queue.wait_ended.
+Rules: Q-161, Q-248.
 """
 
 QUEUE_RETRY_DEAD_LETTER: Final[Operation[QueueRetryDeadLetterRequest, QueueRetryDeadLetterReply]] = Operation(
@@ -6116,6 +6429,41 @@ attachment.full.
 Rules: Q-211.
 """
 
+QUEUE_RESTART: Final[Operation[QueueRestartRequest, QueueRestartReply]] = Operation(
+    name="queue.restart",
+    domain="queue",
+    type=267,
+    read_only=False,
+    priority=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.FLOW_JOURNAL,
+    request=Codec(write=write_queue_restart_request, read=read_queue_restart_request),
+    reply=Codec(write=write_queue_restart_reply, read=read_queue_restart_reply),
+)
+"""End a reservation, and let the job's flow begin again with a new body and without its steps.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+queue.inflight_expired, queue.backend_error, storage.corrupt.
+Rules: Q-245, Q-246.
+"""
+
+QUEUE_STEP_RESULTS: Final[Operation[QueueStepResultsRequest, QueueStepResultsReply]] = Operation(
+    name="queue.step_results",
+    domain="queue",
+    type=268,
+    read_only=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.FLOW_JOURNAL,
+    request=Codec(write=write_queue_step_results_request, read=read_queue_step_results_request),
+    reply=Codec(write=write_queue_step_results_reply, read=read_queue_step_results_reply),
+)
+"""Read the jobs of a closed step and of those after it, so that a replay need not ask for each.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
+queue.backend_error, storage.corrupt, attachment.unsupported.
+Rules: Q-252.
+"""
+
 QUEUE_ENQUEUE_as_SUBMIT: Final = replace(needing(QUEUE_ENQUEUE, Capability.JOB_CONTROL), name="queue.submit")
 
 QUEUE_ENQUEUE_BATCH_as_SUBMIT_MANY: Final = replace(needing(QUEUE_ENQUEUE_BATCH, Capability.JOB_CONTROL), name="queue.submit_many")
@@ -6138,5 +6486,5 @@ Rules: Q-19.
 
 QUEUE_RECALL: Final[Message[QueueRecall]] = Message(type=224, write=write_queue_recall, read=read_queue_recall)
 """Jobs that the session has reserved were cancelled, purged or paused.
-Rules: Q-79.
+Rules: Q-79, Q-242.
 """

@@ -216,11 +216,11 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.items(lambda _client: _client.queue.peek(route=route, state=state, page_size=page_size, group=group))
 
-    def cancel(self, route: str, message_id: int | str, *, force: bool | None = False, free_slot: bool | None = False) -> None:
+    def cancel(self, route: str, message_id: int | str, *, force: bool | None = False, free_slot: bool | None = False, graceful: bool | None = False) -> None:
         """Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
-        reserved message, is left as it is, and the call fails.
+        reserved message, is left as it is, and the call fails. With graceful, a flow runs its clean-up first.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.message_not_waiting, queue.backend_error.
+        queue.message_not_waiting, queue.backend_error, queue.retry_blocked.
         route: The queue.
         message_id: The ID that sending returned.
         force: Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the
@@ -228,8 +228,11 @@ class BlockingQueueMethods(Domain):
         free_slot: Free the job's group, unique key and concurrency slot at once, even if its handler may still run.
         It also applies to a job that is already cancelled, and without force to one whose worker's session has
         ended. The default is false.
+        graceful: Let the job's flow clean up, children first, and return once that request is durable. It applies to
+        a job in any state, and excludes the other options. A second request changes nothing. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
         """
-        return self._connection.run(lambda _client: _client.queue.cancel(route=route, message_id=message_id, force=force, free_slot=free_slot))
+        return self._connection.run(lambda _client: _client.queue.cancel(route=route, message_id=message_id, force=force, free_slot=free_slot, graceful=graceful))
 
     def read_body(self, route: str, message_id: int | str, *, finished: bool | None = False) -> bytes:
         """Returns the body of a message without reserving it. Use it for a large body that peeking left out.
@@ -379,7 +382,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.cancel_group(route=route, group=group, force=force, free_slots=free_slots))
 
-    def reschedule(self, route: str, message_id: int | str, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False, forget_journal: bool | None = False) -> None:
+    def reschedule(self, route: str, message_id: int | str, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False, forget_journal: bool | None = False, advance_clock: bool | None = False) -> None:
         """Replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without options the
         job is due now. It keeps its attempts, and still waits for its group and the queue's limits.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -395,8 +398,10 @@ class BlockingQueueMethods(Domain):
         forget_journal: Also delete the journal of the job's flow, so that changed code continues it unchecked and
         may repeat an effect. A suspended job or a dead letter stays as it is otherwise. The default is false.
         Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+        advance_clock: For tests. Move the job's clock forward by the time that is skipped. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
         """
-        return self._connection.run(lambda _client: _client.queue.reschedule(route=route, message_id=message_id, delay=delay, run_at=run_at, end_wait=end_wait, forget_journal=forget_journal))
+        return self._connection.run(lambda _client: _client.queue.reschedule(route=route, message_id=message_id, delay=delay, run_at=run_at, end_wait=end_wait, forget_journal=forget_journal, advance_clock=advance_clock))
 
     def set_priority(self, route: str, message_id: int | str, priority: int) -> None:
         """Changes the priority of a waiting job, and returns once that is durable. Nothing overtakes within a group.
@@ -463,7 +468,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.stopped_groups(route=route))
 
-    def set_step(self, route: str, message_id: int | str, name: str, value: Data, *, call: QueueStepCall | None = None) -> QueueStepValue:
+    def set_step(self, route: str, message_id: int | str, name: str, value: Data, *, call: QueueStepCall | None = None, generation: int | None = None) -> QueueStepValue:
         """Gives a step of a job its value, and returns once that is durable. A job that waits for the step continues,
         and one that waits later finds the value. The first value stays, so it is safe to call again.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -475,21 +480,24 @@ class BlockingQueueMethods(Domain):
         value: The value. It may be empty. The limit is queue_value_bytes_max.
         call: For the scope flow. The call's entry in the journal, in case a failover has lost it. The default is
         unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+        generation: For the scope flow. The generation that its listing has shown, so that a value from before a
+        restart is rejected. The default is unset. Setting it fails with conn.unsupported if the broker lacks the
+        capability flow_journal.
         """
-        return self._connection.run(lambda _client: _client.queue.set_step(route=route, message_id=message_id, name=name, value=value, call=call))
+        return self._connection.run(lambda _client: _client.queue.set_step(route=route, message_id=message_id, name=name, value=value, call=call, generation=generation))
 
-    def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False, call: QueueStepCall | None = None) -> QueueAwaitedStep:
+    def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False, call: QueueStepCall | None = None, until: Instant | None = None, stay: Seconds | timedelta | None = 0) -> QueueAwaitedStep:
         """Returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and fails
         with job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the
         step is done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
+        queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported, queue.job_cancelled.
         route: The job's queue.
         message_id: The ID of the job.
         token: The reservation token of the job's message.
         name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
         timeout: How long from now the step times out. Only the first timeout of a step counts. It is a whole number
-        of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The default
+        of milliseconds and is never rounded. The maximum is 3155760000000 ms (queue_flow_wait_ms_max). The default
         is unset.
         any: Other steps of the job. This step is done when one of them is not open, and its value is that step's
         name. It holds at most 256 items (queue_any_steps_max). The default is empty.
@@ -497,16 +505,24 @@ class BlockingQueueMethods(Domain):
         default is false.
         call: For the scope flow. The wait's entry in the journal. The default is unset. Setting it fails with
         conn.unsupported if the broker lacks the capability flow_journal.
+        until: When the step times out, on the job's clock, instead of a timeout. A time in the past means now. It is
+        truncated to milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks
+        the capability flow_journal.
+        stay: For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through
+        the wait. It is a whole number of milliseconds and is never rounded. The maximum is 3155760000000 ms
+        (queue_flow_wait_ms_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
+        capability flow_journal.
         """
         any = self._evaluated(any)
-        return self._connection.run(lambda _client: _client.queue.await_step(route=route, message_id=message_id, token=token, name=name, timeout=timeout, any=any, reset_attempts=reset_attempts, call=call))
+        return self._connection.run(lambda _client: _client.queue.await_step(route=route, message_id=message_id, token=token, name=name, timeout=timeout, any=any, reset_attempts=reset_attempts, call=call, until=until, stay=stay))
 
-    def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None, call: QueueStepCall | None = None) -> Items[QueueStep]:
+    def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None, call: QueueStepCall | None = None, shield: bool | None = False, stopping: bool | None = False) -> Items[QueueStep]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
         reaches it, and stops at the first error.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
+        queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported, queue.inflight_expired,
+        queue.job_cancelled.
         route: The job's queue.
         message_id: The ID of the job.
         name: Only the step with this name, if the job has it. The limit is 128 bytes (queue_step_name_bytes_max).
@@ -518,8 +534,13 @@ class BlockingQueueMethods(Domain):
         call: For the scope flow, with name and scope_token. The journal's entry for the call whose function is about
         to begin. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
         flow_journal.
+        shield: With name and scope_token. The step's function begins even if a graceful cancel was requested. The
+        default is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+        stopping: For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may
+        take over. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+        flow_journal.
         """
-        return self._connection.items(lambda _client: _client.queue.steps(route=route, message_id=message_id, name=name, finished=finished, omit_values=omit_values, scope_token=scope_token, call=call))
+        return self._connection.items(lambda _client: _client.queue.steps(route=route, message_id=message_id, name=name, finished=finished, omit_values=omit_values, scope_token=scope_token, call=call, shield=shield, stopping=stopping))
 
     def step_jobs(self, route: str, message_id: int | str, name: str, *, finished: bool | None = False) -> Items[QueueStepJob]:
         """Yields the jobs of a step with their states and results, in the order of sending. It fails if the job has no
@@ -534,19 +555,22 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.items(lambda _client: _client.queue.step_jobs(route=route, message_id=message_id, name=name, finished=finished))
 
-    def signal(self, route: str, message_id: int | str, name: str, value: Data, *, key: str | None = "") -> QueueSignalReceipt:
+    def signal(self, route: str, message_id: int | str, name: str, value: Data, *, key: str | None = "", exact: bool | None = False) -> QueueSignalReceipt:
         """Sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in
         the order of sending, and may precede it. Without a key, calling again sends a second signal.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
+        queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full, queue.wait_ended.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
         value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max.
         key: An idempotency key. If the job has a signal with this name and key, nothing is stored. The limit is 128
         bytes (queue_key_bytes_max). The default is empty.
+        exact: The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with
+        queue.wait_ended if that wait has timed out, was cancelled or has another signal. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
         """
-        return self._connection.run(lambda _client: _client.queue.signal(route=route, message_id=message_id, name=name, value=value, key=key))
+        return self._connection.run(lambda _client: _client.queue.signal(route=route, message_id=message_id, name=name, value=value, key=key, exact=exact))
 
     def retry_dead(self, route: str, message_id: int | str) -> None:
         """Requeues a dead letter at its position in its group, with all its attempts, and returns once that is durable.

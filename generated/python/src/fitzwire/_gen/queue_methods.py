@@ -843,6 +843,14 @@ class QueueJobRecord:
     """Whether its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.
     The default is false.
     """
+    cancel_requested: bool = False
+    """Whether it is unfinished or a dead letter, and a graceful cancel was requested. The default is false. Setting it
+    fails with conn.unsupported if the broker lacks the capability flow_journal.
+    """
+    restarts: int = 0
+    """How often the flow of an unfinished job or a dead letter has restarted. The default is 0. Setting it fails with
+    conn.unsupported if the broker lacks the capability flow_journal.
+    """
 
 
 def decode_queue_job_record(r: WireQueueJobRecord) -> QueueJobRecord:
@@ -869,6 +877,8 @@ def decode_queue_job_record(r: WireQueueJobRecord) -> QueueJobRecord:
         superseded=False if r.superseded is None else r.superseded,
         history_kept=False if r.history_kept is None else r.history_kept,
         history_dropped=False if r.history_dropped is None else r.history_dropped,
+        cancel_requested=False if r.cancel_requested is None else r.cancel_requested,
+        restarts=0 if r.restarts is None else r.restarts,
     )
 
 
@@ -1002,12 +1012,17 @@ class QueueAwaitedStep:
     """Whether the handler continues."""
     value: bytes
     """The step's value, or empty."""
+    stayed: bool | None
+    """Whether the run has stayed through a suspension, so that this reply is a new delivery with the same token. The
+    broker may leave it unset.
+    """
 
 
 def decode_queue_awaited_step(r: WireQueueAwaitStepReply) -> QueueAwaitedStep:
     return QueueAwaitedStep(
         state=_decode_word(r.state),
         value=r.value,
+        stayed=r.stayed,
     )
 
 
@@ -1104,6 +1119,10 @@ class QueueStep:
     """The journal's entry for the call that has waited for it. It is listed only with scope_token. The default is
     unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
     """
+    cancelled: bool = False
+    """Whether a graceful cancel has ended it. The default is false. Setting it fails with conn.unsupported if the
+    broker lacks the capability flow_journal.
+    """
 
 
 def decode_queue_step(r: WireQueueStep) -> QueueStep:
@@ -1125,6 +1144,7 @@ def decode_queue_step(r: WireQueueStep) -> QueueStep:
         done_at=None if r.done_at is None else _decode_instant(r.done_at),
         call=None if r.call is None else _queue_step_call_decode(r.call),
         wait_call=None if r.wait_call is None else _queue_step_call_decode(r.wait_call),
+        cancelled=False if r.cancelled is None else r.cancelled,
     )
 
 
@@ -1544,11 +1564,11 @@ class QueueMethods:
             for _one in _page.messages:
                 yield _queue_message_info_decode(_one)
 
-    async def cancel(self, route: str, message_id: int | str, *, force: bool | None = False, free_slot: bool | None = False) -> None:
+    async def cancel(self, route: str, message_id: int | str, *, force: bool | None = False, free_slot: bool | None = False, graceful: bool | None = False) -> None:
         """Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
-        reserved message, is left as it is, and the call fails.
+        reserved message, is left as it is, and the call fails. With graceful, a flow runs its clean-up first.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.message_not_waiting, queue.backend_error.
+        queue.message_not_waiting, queue.backend_error, queue.retry_blocked.
         route: The queue.
         message_id: The ID that sending returned.
         force: Also remove a reserved message. Its handler is cancelled at once. If it completes all the same, the
@@ -1556,6 +1576,9 @@ class QueueMethods:
         free_slot: Free the job's group, unique key and concurrency slot at once, even if its handler may still run.
         It also applies to a job that is already cancelled, and without force to one whose worker's session has
         ended. The default is false.
+        graceful: Let the job's flow clean up, children first, and return once that request is durable. It applies to
+        a job in any state, and excludes the other options. A second request changes nothing. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
         """
         with _naming(QUEUE_REMOVE, route):
             _request = WireQueueRemoveRequest(
@@ -1563,6 +1586,7 @@ class QueueMethods:
                 message_id=_encode_id("message_id", message_id),
                 force=force or None,
                 free_slot=free_slot or None,
+                graceful=graceful or None,
             )
         await self._engine.ask(QUEUE_REMOVE, _request)
 
@@ -1798,7 +1822,7 @@ class QueueMethods:
         _reply = await self._engine.ask(QUEUE_CANCEL_GROUP, _request)
         return _reply.count
 
-    async def reschedule(self, route: str, message_id: int | str, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False, forget_journal: bool | None = False) -> None:
+    async def reschedule(self, route: str, message_id: int | str, *, delay: Seconds | timedelta | None = 0, run_at: Instant | None = None, end_wait: bool | None = False, forget_journal: bool | None = False, advance_clock: bool | None = False) -> None:
         """Replaces the delay, backoff or snooze of a waiting job, and returns once that is durable. Without options the
         job is due now. It keeps its attempts, and still waits for its group and the queue's limits.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -1814,6 +1838,8 @@ class QueueMethods:
         forget_journal: Also delete the journal of the job's flow, so that changed code continues it unchecked and
         may repeat an effect. A suspended job or a dead letter stays as it is otherwise. The default is false.
         Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+        advance_clock: For tests. Move the job's clock forward by the time that is skipped. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
         """
         with _naming(QUEUE_RESCHEDULE, route):
             _request = WireQueueRescheduleRequest(
@@ -1823,6 +1849,7 @@ class QueueMethods:
                 run_at=None if run_at is None else _encode_instant("run_at", run_at),
                 end_wait=end_wait or None,
                 forget_journal=forget_journal or None,
+                advance_clock=advance_clock or None,
             )
         await self._engine.ask(QUEUE_RESCHEDULE, _request)
 
@@ -1926,7 +1953,7 @@ class QueueMethods:
             )
         return _queue_stopped_groups_decode(await self._engine.ask(QUEUE_STOPPED_GROUPS, _request))
 
-    async def set_step(self, route: str, message_id: int | str, name: str, value: Data, *, call: QueueStepCall | None = None) -> QueueStepValue:
+    async def set_step(self, route: str, message_id: int | str, name: str, value: Data, *, call: QueueStepCall | None = None, generation: int | None = None) -> QueueStepValue:
         """Gives a step of a job its value, and returns once that is durable. A job that waits for the step continues,
         and one that waits later finds the value. The first value stays, so it is safe to call again.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
@@ -1938,6 +1965,9 @@ class QueueMethods:
         value: The value. It may be empty. The limit is queue_value_bytes_max.
         call: For the scope flow. The call's entry in the journal, in case a failover has lost it. The default is
         unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+        generation: For the scope flow. The generation that its listing has shown, so that a value from before a
+        restart is rejected. The default is unset. Setting it fails with conn.unsupported if the broker lacks the
+        capability flow_journal.
         """
         with _naming(QUEUE_SET_STEP, route):
             _request = WireQueueSetStepRequest(
@@ -1946,21 +1976,22 @@ class QueueMethods:
                 name=name,
                 value=_bytes_of(value, "value"),
                 call=None if call is None else _queue_step_call_encode(QUEUE_SET_STEP, call),
+                generation=generation,
             )
         return _queue_step_value_decode(await _fetched(self._engine, QUEUE_SET_STEP.subject(_request), await _ask_uploading(self._engine, QUEUE_SET_STEP, _request, "value", WireQueueValueFile, lambda _request: _ask_resending(self._engine, QUEUE_SET_STEP, _request)), "value"))
 
-    async def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False, call: QueueStepCall | None = None) -> QueueAwaitedStep:
+    async def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False, call: QueueStepCall | None = None, until: Instant | None = None, stay: Seconds | timedelta | None = 0) -> QueueAwaitedStep:
         """Returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and fails
         with job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the
         step is done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported.
+        queue.inflight_expired, queue.backend_error, storage.corrupt, attachment.unsupported, queue.job_cancelled.
         route: The job's queue.
         message_id: The ID of the job.
         token: The reservation token of the job's message.
         name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
         timeout: How long from now the step times out. Only the first timeout of a step counts. It is a whole number
-        of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The default
+        of milliseconds and is never rounded. The maximum is 3155760000000 ms (queue_flow_wait_ms_max). The default
         is unset.
         any: Other steps of the job. This step is done when one of them is not open, and its value is that step's
         name. It holds at most 256 items (queue_any_steps_max). The default is empty.
@@ -1968,6 +1999,13 @@ class QueueMethods:
         default is false.
         call: For the scope flow. The wait's entry in the journal. The default is unset. Setting it fails with
         conn.unsupported if the broker lacks the capability flow_journal.
+        until: When the step times out, on the job's clock, instead of a timeout. A time in the past means now. It is
+        truncated to milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks
+        the capability flow_journal.
+        stay: For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through
+        the wait. It is a whole number of milliseconds and is never rounded. The maximum is 3155760000000 ms
+        (queue_flow_wait_ms_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
+        capability flow_journal.
         """
         with _naming(QUEUE_AWAIT_STEP, route):
             _request = WireQueueAwaitStepRequest(
@@ -1979,6 +2017,8 @@ class QueueMethods:
                 any=tuple(_one for _one in _encode_items("any", (() if any is None else any))) or None,
                 reset_attempts=reset_attempts or None,
                 call=None if call is None else _queue_step_call_encode(QUEUE_AWAIT_STEP, call),
+                until=None if until is None else _encode_instant("until", until),
+                stay=_encode_duration("stay", (0 if stay is None else stay), 1) or None,
             )
         _reply = await _fetched(self._engine, QUEUE_AWAIT_STEP.subject(_request), await _ask_resending(self._engine, QUEUE_AWAIT_STEP, _request), "value")
         if _reply.state == 2:
@@ -1986,12 +2026,13 @@ class QueueMethods:
                 raise _failure("job.suspended", "the job waits for the step, so its reservation has ended. Stop without an outcome")
         return _queue_awaited_step_decode(_reply)
 
-    async def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None, call: QueueStepCall | None = None) -> AsyncGenerator[QueueStep, None]:
+    async def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None, call: QueueStepCall | None = None, shield: bool | None = False, stopping: bool | None = False) -> AsyncGenerator[QueueStep, None]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
         where the handler got it. Each page is read at another moment. It requests each page when the iteration
         reaches it, and stops at the first error.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported.
+        queue.backend_error, storage.corrupt, queue.no_history, attachment.unsupported, queue.inflight_expired,
+        queue.job_cancelled.
         route: The job's queue.
         message_id: The ID of the job.
         name: Only the step with this name, if the job has it. The limit is 128 bytes (queue_step_name_bytes_max).
@@ -2003,6 +2044,11 @@ class QueueMethods:
         call: For the scope flow, with name and scope_token. The journal's entry for the call whose function is about
         to begin. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
         flow_journal.
+        shield: With name and scope_token. The step's function begins even if a graceful cancel was requested. The
+        default is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+        stopping: For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may
+        take over. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+        flow_journal.
         """
         with _naming(QUEUE_STEPS, route):
             _request = WireQueueStepsRequest(
@@ -2013,6 +2059,8 @@ class QueueMethods:
                 omit_values=omit_values or None,
                 scope_token=None if scope_token is None else _encode_id("scope_token", scope_token),
                 call=None if call is None else _queue_step_call_encode(QUEUE_STEPS, call),
+                shield=shield or None,
+                stopping=stopping or None,
             )
         async for _page in Pages(
             self._engine,
@@ -2056,17 +2104,20 @@ class QueueMethods:
                 _one = await _fetched(self._engine, QUEUE_STEP_JOBS.subject(_request), _one, "result")
                 yield _queue_step_job_decode(_one)
 
-    async def signal(self, route: str, message_id: int | str, name: str, value: Data, *, key: str | None = "") -> QueueSignalReceipt:
+    async def signal(self, route: str, message_id: int | str, name: str, value: Data, *, key: str | None = "", exact: bool | None = False) -> QueueSignalReceipt:
         """Sends a signal to a job, and returns once that is durable. Each signal goes to one wait with that name, in
         the order of sending, and may precede it. Without a key, calling again sends a second signal.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full.
+        queue.backend_error, attachment.bad_request, attachment.not_found, attachment.full, queue.wait_ended.
         route: The job's queue.
         message_id: The ID of the job.
         name: The name that the job waits for. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
         value: The value, as JSON or plain text. It may be empty. The limit is queue_value_bytes_max.
         key: An idempotency key. If the job has a signal with this name and key, nothing is stored. The limit is 128
         bytes (queue_key_bytes_max). The default is empty.
+        exact: The signal answers only the wait with this very name, such as approval-7 or approval#2. It fails with
+        queue.wait_ended if that wait has timed out, was cancelled or has another signal. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
         """
         with _naming(QUEUE_SIGNAL, route):
             _request = WireQueueSignalRequest(
@@ -2075,6 +2126,7 @@ class QueueMethods:
                 name=name,
                 value=_bytes_of(value, "value"),
                 key=key or None,
+                exact=exact or None,
             )
         return _queue_signal_receipt_decode(await _ask_uploading(self._engine, QUEUE_SIGNAL, _request, "value", WireQueueValueFile, lambda _request: self._engine.ask(QUEUE_SIGNAL, _request)))
 

@@ -90,6 +90,8 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     264: "request",
     265: "request",
     266: "request",
+    267: "request",
+    268: "request",
     300: "request",
     301: "request",
     302: "push",

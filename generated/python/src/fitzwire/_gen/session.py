@@ -113,7 +113,9 @@ class Capability(IntFlag):
     running one again, and large values of steps, signals and results.
     """
     FLOW_JOURNAL = 0x80000000000
-    """The journal of a flow's calls, and jobs that are delayed because a run has diverged from it."""
+    """The journal of a flow's calls, jobs that are delayed because a run has diverged from it, graceful cancels,
+    restarts, and runs that stay in their worker.
+    """
 
 
 REQUIRED_CAPABILITIES: Final = 0x7FFFFFF0001

@@ -30,12 +30,16 @@ class StepOptions(TypedDict, total=False):
     Otherwise such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
     ask the flow whether it is patched instead. The default is false.
     """
+    shield: bool | None
+    """Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call. Give it
+    to every step of a clean-up or an undo. The default is false.
+    """
 
 
 class CheckedStepOptions:
     """The options with their defaults, and with times in seconds. An invalid one raises `config.invalid`."""
 
-    __slots__ = ("attempts", "timeout", "added",)
+    __slots__ = ("attempts", "timeout", "added", "shield",)
 
     def __init__(self, given: StepOptions) -> None:
         value = given.get("attempts")
@@ -44,3 +48,5 @@ class CheckedStepOptions:
         self.timeout: Seconds = 0 if value is None else check_span("timeout", value, least=0)
         value = given.get("added")
         self.added: bool = False if value is None else check_bool("added", value)
+        value = given.get("shield")
+        self.shield: bool = False if value is None else bool(value)

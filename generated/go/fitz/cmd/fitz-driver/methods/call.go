@@ -246,6 +246,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["free_slot"]; ok {
 			o.FreeSlot = scan[bool](p, x)
 		}
+		if x, ok := v["graceful"]; ok {
+			o.Graceful = scan[bool](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -447,6 +450,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["forget_journal"]; ok {
 			o.ForgetJournal = scan[bool](p, x)
 		}
+		if x, ok := v["advance_clock"]; ok {
+			o.AdvanceClock = scan[bool](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -530,6 +536,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["call"]; ok {
 			o.Call = pointer(_parseQueueStepCall(p, x))
 		}
+		if x, ok := v["generation"]; ok {
+			o.Generation = pointer(scan[uint64](p, x))
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -552,6 +561,12 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		if x, ok := v["call"]; ok {
 			o.Call = pointer(_parseQueueStepCall(p, x))
+		}
+		if x, ok := v["until"]; ok {
+			o.Until = time.UnixMilli(scan[int64](p, x))
+		}
+		if x, ok := v["stay"]; ok {
+			o.Stay = scan[time.Duration](p, x) * time.Millisecond
 		}
 		if p.err != nil {
 			return nil, p.err
@@ -576,6 +591,12 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		if x, ok := v["call"]; ok {
 			o.Call = pointer(_parseQueueStepCall(p, x))
+		}
+		if x, ok := v["shield"]; ok {
+			o.Shield = scan[bool](p, x)
+		}
+		if x, ok := v["stopping"]; ok {
+			o.Stopping = scan[bool](p, x)
 		}
 		if p.err != nil {
 			return nil, p.err
@@ -603,6 +624,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		o := &fitz.QueueSignalOptions{}
 		if x, ok := v["key"]; ok {
 			o.Key = parseAs[string](p, x)
+		}
+		if x, ok := v["exact"]; ok {
+			o.Exact = scan[bool](p, x)
 		}
 		if p.err != nil {
 			return nil, p.err
@@ -1294,6 +1318,8 @@ func _showQueueJobRecord(r fitz.QueueJobRecord) any {
 	out["superseded"] = fmt.Sprint(r.Superseded)
 	out["history_kept"] = fmt.Sprint(r.HistoryKept)
 	out["history_dropped"] = fmt.Sprint(r.HistoryDropped)
+	out["cancel_requested"] = fmt.Sprint(r.CancelRequested)
+	out["restarts"] = fmt.Sprint(r.Restarts)
 	return out
 }
 
@@ -1357,6 +1383,10 @@ func _showQueueAwaitedStep(r fitz.QueueAwaitedStep) any {
 	out := map[string]any{}
 	out["state"] = string(r.State)
 	out["value"] = string(r.Value)
+	out["stayed"] = nil
+	if r.Stayed != nil {
+		out["stayed"] = fmt.Sprint((*r.Stayed))
+	}
 	return out
 }
 
@@ -1408,6 +1438,7 @@ func _showQueueStep(r fitz.QueueStep) any {
 	if r.WaitCall != nil {
 		out["wait_call"] = _showQueueStepCall((*r.WaitCall))
 	}
+	out["cancelled"] = fmt.Sprint(r.Cancelled)
 	return out
 }
 
