@@ -3,6 +3,7 @@ package queue
 import (
 	"cmp"
 	"context"
+	"sync/atomic"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -21,11 +22,17 @@ type action func(*family) (change, *domain.Rejection)
 type change struct {
 	batch   store.Batch
 	publish func() // runs under the lock once the batch is durable; it may be nil
+	// again, unless it is nil, is the action that follows instead, once the writes in flight are durable.
+	again func() change
 }
 
 // submit stores a change, and calls done under the lock once it is durable and visible.
 func (f *family) submit(c change, done func()) {
 	f.Submit(c.batch, 0, func() {
+		if c.again != nil {
+			f.submit(c.again(), done)
+			return
+		}
 		if c.publish != nil {
 			c.publish()
 		}
@@ -55,14 +62,21 @@ func (d *Domain) act(ctx context.Context, number uint32, act action) (rejection 
 	if err := cmp.Or(ctx.Err(), d.Available(store.Removing)); err != nil {
 		return nil, err
 	}
+	var done atomic.Bool
+	var repeats bool
 	d.With(number, func(f *family) {
 		var c change
 		if c, rejection = act(f); rejection == nil {
-			f.submit(c, func() {})
+			repeats = c.again != nil
+			f.submit(c, func() { done.Store(true) })
 		}
 	})
 	if rejection != nil {
 		return rejection, nil
 	}
-	return nil, d.Store.Flush()
+	err := d.Store.Flush()
+	for err == nil && repeats && !done.Load() {
+		err = cmp.Or(d.Store.Flush(), ctx.Err())
+	}
+	return nil, err
 }

@@ -128,7 +128,11 @@ func (o operator) signal(ctx context.Context, p *admindispatch.QueueSignal) (sto
 		if j == nil || j.Erased() {
 			return change{}, reject(wire.CodeQueueMessageNotFound, wire.TextMessageNotFound)
 		}
-		c, done, rejection := f.setValue(j, p.Step, rows.Value{Inline: p.Body}, p.Replace)
+		source := firstValue
+		if p.Replace {
+			source = correctedValue
+		}
+		c, done, rejection := f.setValue(j, p.Step, rows.Value{Inline: p.Body}, source)
 		stored = done == nil && rejection == nil
 		return c, rejection
 	})

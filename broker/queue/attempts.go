@@ -41,6 +41,9 @@ type fate struct {
 func (a *attempts) decide(j *backlog.Job, e outcome.Event) fate {
 	f := a.family
 	x := fate{Outcome: f.Jobs.Decide(j, e), job: j, to: backlog.Ready}
+	if f.isWithdrawn(j) && e.Kind != outcome.Corrupt {
+		x.Outcome = outcome.Outcome{Cancel: true, Lost: x.Lost}
+	}
 	if ms := x.Delay.Milliseconds(); x.Jitter {
 		x.Delay = domain.Ms(ms - int64(f.token()%uint64(ms/2+1)))
 	}

@@ -35,11 +35,16 @@ func (d *Domain) AwaitStep(s peer.Session, call peer.Call, r pattern.Route, req 
 			f.endStub(f.Jobs.Find(r, req.MessageID), req.Token) // its worker sends no outcome after this answer
 			return
 		}
-		if !j.HeldBy(j.Holder(), req.Token, now) {
+		f.stays.find(j, req.Token).end()
+		if j.HeldBy(j.Holder(), req.Token, now) && j.Run().StayedAt == name { // its worker knows of no new reservation
+			f.attempts.end(j, outcome.Event{Kind: outcome.Released})
+			f.ReplyError(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
+			f.announce()
+		} else if !j.HeldBy(j.Holder(), req.Token, now) {
 			f.answerStaleAwait(s, call, j, name)
 		} else if unfit := checkReader(s, j, f.Flows.Node(j.ID).Step(name), req.ResetAttempts); unfit != nil {
 			f.ReplyError(s, call, unfit.Code, unfit.Text)
-		} else if rejection := cmp.Or(badAny, f.checkWait(j, name, anyOf)); rejection != nil {
+		} else if rejection := cmp.Or(badAny, f.applyUntil(j, &req), f.checkWait(j, name, anyOf)); rejection != nil {
 			noteFatal(j, rejection)
 			f.ReplyError(s, call, rejection.Code, rejection.Text)
 		} else {
@@ -112,8 +117,16 @@ func (f *family) await(
 		f.noteEntry(&changes.batch, j, name, rows.WaitCall, req.Call)
 	}
 	now, reply := f.Clock.Now(), suspendedReply
+	var stay *stay
+	cancels := f.Flows.CancelPending(j) && !step.Settled()
+	if cancels && f.Flows.CancelDue(j) {
+		changes.steps = append(changes.steps, f.Flows.CancelWait(&changes.batch, step))
+	}
 	switch state, timedOut := step.State(now); {
-	case state != wire.QueueStepStateDone:
+	case step.Cancelled:
+		reply = nil
+	case state != wire.QueueStepStateDone || cancels:
+		stay = f.stays.plan(s, call, j, step, req)
 		changes.suspend(f, j, step, req.ResetAttempts)
 	case step.Winner() != nil:
 		reply = domain.Encode(doneReply(false, rows.Value{Inline: []byte(step.Winner().Name)}))
@@ -128,13 +141,19 @@ func (f *family) await(
 	}
 	request := f.Hold(s, call)
 	f.Submit(changes.batch, 0, func() {
-		request.Reply(reply) // before the job can be delivered again
+		switch { // before the job can be delivered again
+		case reply == nil && request.Take():
+			f.ReplyError(s, request.Call, wire.CodeQueueJobCancelled, textCancelled)
+		case !stay.begin(request):
+			request.Reply(reply)
+		}
 		changes.publish(f)
+		stay.endUnlessWaiting()
 	})
 	f.announce() // a reservation that has ended may have opened the gate
 }
 
-func doneReply(timedOut bool, value rows.Value) domain.Message {
+func doneReply(timedOut bool, value rows.Value) *wire.QueueAwaitStepReply {
 	if timedOut {
 		return &wire.QueueAwaitStepReply{State: wire.QueueAwaitStateTimedOut}
 	}

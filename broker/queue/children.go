@@ -107,6 +107,9 @@ func (p *parentStep) checkStep(f *family, planned int) *domain.Rejection {
 	case step.Closed:
 		return badRequest("parent: step %q has timed out", p.Name)
 	}
+	if f.Flows.MayBeStaleSend(p.ID, p.Name) {
+		return reject(wire.CodeQueueFull, fmt.Sprintf("parent: the flow has restarted, and has not called step %q since", p.Name))
+	}
 	if p.job.Depth() >= bounds.QueueFlowDepthMax {
 		return badRequest("a child of job %d would be deeper than queue_flow_depth_max (%d)", p.ID, bounds.QueueFlowDepthMax)
 	}

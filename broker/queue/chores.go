@@ -33,6 +33,9 @@ type chores struct {
 	revived  []*backlog.Job
 	released []*backlog.Job // dead descendants that stop holding their groups
 	unended  []*backlog.Job // corrected roots that need another slice
+
+	requested []*backlog.Job // whose graceful cancel is new, or needs another slice
+	due       []*backlog.Job // running jobs whose graceful cancel is due
 }
 
 // doChores submits a slice. Nobody waits for deleted rows, so they alone cause no fsync.
@@ -42,6 +45,8 @@ func (f *family) doChores() {
 		chore, n, step := f.Flows.TakeChore()
 		if chore == flow.DeleteStep && f.copiesSteps(n) {
 			step = c.cancelWhileCopying(f, n)
+		} else if chore == flow.Cancel {
+			room -= c.advanceCancel(f, n, room)
 		} else {
 			c.add(f, chore, n, step)
 		}
@@ -56,7 +61,7 @@ func (f *family) doChores() {
 		room -= c.endFlow(f, f.Jobs.TakeEndingFlow(), room)
 	}
 	within := store.Buffered
-	if len(c.failed)+len(c.removed)+len(c.steps)+len(c.revived)+len(c.released) > 0 {
+	if len(c.failed)+len(c.removed)+len(c.steps)+len(c.revived)+len(c.released)+len(c.requested)+len(c.due) > 0 {
 		within = 0
 	}
 	f.choreSlices++
@@ -84,7 +89,7 @@ func (c *chores) add(f *family, chore flow.Chore, n *flow.Node, step *flow.Step)
 	case flow.Decide:
 		c.steps = append(c.steps, f.Flows.Decide(&c.batch, step))
 	case flow.DeleteStep:
-		if step.Children && !n.HasOutcome() {
+		if step.EndsChildren() {
 			c.cancelChildren(f, step)
 		}
 		f.Flows.DeleteStep(&c.batch, step)
@@ -115,7 +120,8 @@ func (f *family) awaitsCancellation(j *backlog.Job) bool {
 	case parent == nil || parent.HasOutcome():
 		return false
 	case parent.Job == nil || parent.Job.Erased():
-		return parent.Step(step.Name) != nil
+		s := parent.Step(step.Name)
+		return s != nil && s.EndsChildren()
 	default:
 		return parent.Job.EndsDescendants() || f.awaitsCancellation(parent.Job)
 	}
@@ -157,6 +163,7 @@ func (c *chores) publish(f *family) {
 	}
 	holders.push(f)
 	f.publishRevivals(c.revived)
+	c.publishCancels(f)
 	c.settlements.publish(f)
 }
 

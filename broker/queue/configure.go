@@ -43,7 +43,7 @@ func configuring(r pattern.Route, req *wire.QueueConfigureRequest) action {
 // would show it wait.
 func (f *family) policyChange(batch store.Batch) change {
 	f.configuring++
-	return change{append(batch, throttleRows(f.Jobs.SaveUrgent)...), func() { f.configuring-- }}
+	return change{batch: append(batch, throttleRows(f.Jobs.SaveUrgent)...), publish: func() { f.configuring-- }}
 }
 
 // configure puts a changed policy in force at once, so that changes in flight build on each other,

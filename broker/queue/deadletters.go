@@ -23,22 +23,8 @@ func (d *Domain) RetryDeadLetter(
 	s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRetryDeadLetterRequestView,
 ) {
 	d.changeDead(s, call, r, req.MessageID, func(f *family, j *backlog.Job) *domain.Rejection {
-		if owners := j.Queue.Owners(j.Extras().Unique); len(owners) > 0 {
-			text := fmt.Sprintf("the unfinished job %d has the dead letter's unique key", owners[len(owners)-1].ID)
-			return reject(wire.CodeQueueRetryBlocked, text)
-		}
-		if newer := j.Root().Correction(); newer != nil && newer.State() != backlog.Dead {
-			text := fmt.Sprintf("the unfinished job %d has the unique key of the dead letter's flow; "+
-				"to repair the flow of job %d instead, cancel that job first", newer.ID, j.Root().ID)
-			return reject(wire.CodeQueueRetryBlocked, text)
-		}
-		if newer := j.ReplacedBy(); newer != nil {
-			text := fmt.Sprintf("job %d has replaced job %d, and is a dead letter too; retry the newer job, or drop it first",
-				newer.ID, j.Root().ID)
-			return reject(wire.CodeQueueRetryBlocked, text)
-		}
-		if j.Superseded() {
-			return reject(wire.CodeQueueRetryBlocked, textSuperseded)
+		if rejection := checkNewerJobs(j); rejection != nil {
+			return rejection
 		}
 		if f.staysDead(j) {
 			return reject(wire.CodeQueueRetryBlocked, whyBroken(f.Flows.Node(j.ID).Step(j.Awaits())))
@@ -46,6 +32,28 @@ func (d *Domain) RetryDeadLetter(
 		f.revive([]*backlog.Job{j})
 		return nil
 	})
+}
+
+// checkNewerJobs rejects the requeueing of a dead letter if a newer job has taken over its work.
+func checkNewerJobs(j *backlog.Job) *domain.Rejection {
+	if owners := j.Queue.Owners(j.Extras().Unique); len(owners) > 0 {
+		text := fmt.Sprintf("the unfinished job %d has the dead letter's unique key", owners[len(owners)-1].ID)
+		return reject(wire.CodeQueueRetryBlocked, text)
+	}
+	if newer := j.Root().Correction(); newer != nil && newer.State() != backlog.Dead {
+		text := fmt.Sprintf("the unfinished job %d has the unique key of the dead letter's flow; "+
+			"to repair the flow of job %d instead, cancel that job first", newer.ID, j.Root().ID)
+		return reject(wire.CodeQueueRetryBlocked, text)
+	}
+	if newer := j.ReplacedBy(); newer != nil {
+		text := fmt.Sprintf("job %d has replaced job %d, and is a dead letter too; retry the newer job, or drop it first",
+			newer.ID, j.Root().ID)
+		return reject(wire.CodeQueueRetryBlocked, text)
+	}
+	if j.Superseded() {
+		return reject(wire.CodeQueueRetryBlocked, textSuperseded)
+	}
+	return nil
 }
 
 // DropDeadLetter removes a dead letter, and replies once that is durable.

@@ -44,7 +44,7 @@ func replyRoom(r *matching.Request) int {
 // size returns the bytes of the job in a reply. A TAKE leaves out a body that would not fit even as
 // the only delivery.
 func (x *reservation) size(r *matching.Request) (bytes int, withBody bool) {
-	d, route, body := x.Details, len(x.Job.Queue.Route.Text()), int(x.Job.Size)
+	d, route, body := x.Details, len(x.Job.Queue.Route.Text()), int(x.Size)
 	switch {
 	case r.Detailed():
 	case r.Routed():
@@ -158,9 +158,9 @@ func (d *delivery) add(f *family, r *matching.Request, x *reservation) (added bo
 	case !found:
 	case r.Routed():
 		d.routed.Messages = append(d.routed.Messages,
-			wire.QueueRoutedMessage{ConcreteRoute: j.Queue.Route.Text(), MessageID: j.ID, Token: x.token, Body: value[:j.Size]})
+			wire.QueueRoutedMessage{ConcreteRoute: j.Queue.Route.Text(), MessageID: j.ID, Token: x.token, Body: value[:x.Size]})
 	default:
-		d.plain.Messages = append(d.plain.Messages, wire.QueueReservedMessage{MessageID: j.ID, Token: x.token, Body: value[:j.Size]})
+		d.plain.Messages = append(d.plain.Messages, wire.QueueReservedMessage{MessageID: j.ID, Token: x.token, Body: value[:x.Size]})
 	}
 	return found, err
 }

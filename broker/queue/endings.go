@@ -2,11 +2,13 @@ package queue
 
 import (
 	"bytes"
+	"cmp"
 	"strings"
 
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/history"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -22,7 +24,7 @@ func (f *family) noteEnding(j *backlog.Job, e *ending, stored, keepsResult bool)
 	x := j.Extras()
 	f.Endings.Add(j.Queue.Route.Path(), j.ID, history.Ending{
 		Token: j.Token(), SentMs: uint64(j.SentMs()), FinishedMs: uint64(f.Clock.Wall().UnixMilli()),
-		Attempts: j.Attempts, MaxAttempts: j.AttemptLimit(), Priority: j.Priority, State: e.state, Cause: j.Cause, Stored: stored,
+		Attempts: j.Attempts, MaxAttempts: j.AttemptLimit(), Priority: j.Priority, State: e.state, Cause: cmp.Or(e.cause, j.Cause), Stored: stored,
 		Fields: x.StoredRecord(), Dropped: e.result.Dropped, KeepsResult: keepsResult,
 	}, x.Group, x.Unique, e.result.Value)
 }
@@ -48,7 +50,7 @@ func (r recalls) push(f *family) {
 func (f *family) completeLate(c history.LateCompletion) (amends bool) {
 	amends = f.Records.Count(c.Path) > 0
 	if e := f.Endings.Find(c.Path, c.ID); e != nil {
-		if e.SentMs != c.SentMs || e.State != wire.QueueJobStateCancelled {
+		if e.SentMs != c.SentMs || e.State != wire.QueueJobStateCancelled || e.Cause == rows.CleanedUp {
 			return f.sweeper.Amending(c.ID) // by the request that this one repeats
 		}
 		f.Endings.Amend(e, &c)

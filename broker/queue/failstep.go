@@ -62,14 +62,18 @@ func (f *family) failStep(
 		f.whenDurable(s, call, step.Writing(), func(call peer.Call) { s.Reply(call, reply) })
 		return
 	}
+	if req.Cancelled && !j.CancelRequested() {
+		f.ReplyError(s, call, wire.CodeQueueBadRequest, "cancelled needs a job with a graceful cancel")
+		return
+	}
 	if rejection := f.checkFailure(j, name, follows, len(failure)); rejection != nil {
 		f.ReplyError(s, call, rejection.Code, rejection.Text)
 		return
 	}
 	f.skipOccurrence(j)
-	step := f.Flows.SetFailure(&c.batch, j, name, follows, failure)
+	step := f.Flows.SetFailure(&c.batch, j, name, follows, failure, req.Cancelled)
 	noteCall()
-	if !req.Failure.Abandoned {
+	if !req.Failure.Abandoned && !req.Cancelled {
 		f.storeStepFailure(&c.batch, j, s, req)
 	}
 	c.publish = func() { f.Flows.Publish(step) }

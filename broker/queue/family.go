@@ -35,6 +35,7 @@ type family struct {
 	attempts attempts
 	waiters  waiters
 	unstored unstoredResults
+	stays    stays
 
 	leaders   leaders
 	roomTimer roomTimer
@@ -66,6 +67,7 @@ func (f *family) Init() {
 	f.copying = map[*flow.Node][]*flow.Step{}
 	f.Budget, f.roomTimer.family, f.patrol.family = f.domain.Budget, f, f
 	f.waiters = waiters{family: f, byJob: map[*backlog.Job]*list.List{}, bySession: map[uint64][]*waiter{}}
+	f.stays = stays{family: f, byJob: map[*backlog.Job]*stay{}, bySession: map[uint64]int64{}}
 	f.unstored.family, f.unstored.byStep = f, map[sessionStep]*unstoredResult{}
 	f.Matcher = matching.New(matching.Env{
 		Limits: f.Limits, Clock: f.Clock,
@@ -81,7 +83,7 @@ func (f *family) install(x index.Index) {
 	f.Index, f.sweeper = x, history.NewSweeper(&f.Base, x.Records, x.Wheel, f.domain.metrics, f.domain.storesResults)
 	f.failures = failures.NewWriter(&f.Base, x.Wheel, f.domain.metrics)
 	f.Matcher.Use(x.Jobs, x.Wheel)
-	x.Jobs.OnSilence = f.reportSilence
+	x.Jobs.OnSilence, x.Jobs.OnLeaveSuspension = f.reportSilence, f.stays.noteChange
 	f.Outbox = f.newOutbox()
 	f.ReportIndex()
 }
@@ -102,12 +104,14 @@ func (f *family) announce() {
 	if f.Jobs.Totals().WaitingForRoom > 0 {
 		f.retryWhereRoom()
 	}
+	f.stays.resolve()
 	if !f.Jobs.HasReadied() {
 		return
 	}
 	f.Jobs.TakeReadied(func(q *backlog.Queue) {
 		f.Matcher.Serve(q)
 		if n := q.Shown(); n[backlog.Ready] > 0 && q.Open() {
+			f.stays.yieldTo(q)
 			f.Notify(q.Route, func() domain.Message {
 				return &wire.QueueNotify{
 					ConcreteRoute: q.Route.Text(), Ready: n[backlog.Ready],
@@ -163,6 +167,7 @@ func (f *family) Drop(session uint64) {
 	for len(f.waiters.bySession[session]) > 0 {
 		f.waiters.bySession[session][0].drop()
 	}
+	f.stays.dropSession(session)
 	if w := f.Matcher.Workers()[session]; w != nil {
 		w.End()
 	}

@@ -32,7 +32,7 @@ func (f *family) mayComplete(j *backlog.Job, token uint64) bool {
 	n := f.Flows.Node(j.ID)
 	after := n.Step(flow.After)
 	onlyAfter := n.StepCount() == 1 && after != nil && after.HasJobs() && !after.Children // that step suspends no delivery
-	if (n.StepCount() == 0 || onlyAfter) && !f.Flows.HasEntries(j.ID) {
+	if (n.StepCount() == 0 || onlyAfter) && !f.Flows.HasEntries(j.ID) && j.Restarts() == 0 {
 		return true
 	}
 	return token != 0 && token == j.Token() && !j.WasSuspended() && j.Run().Unfit == ""
@@ -40,7 +40,7 @@ func (f *family) mayComplete(j *backlog.Job, token uint64) bool {
 
 // hasBegunFlow reports whether replacing the job would abandon a flow that is partly done.
 func (f *family) hasBegunFlow(j *backlog.Job) bool {
-	return f.Flows.Node(j.ID).StepCount() > 0 || j.Run().Stepping
+	return f.Flows.Node(j.ID).StepCount() > 0 || j.Run().Stepping || j.Restarts() > 0
 }
 
 // noteOccurrence follows the send of a schedule's job, which may be the successor of a running one.

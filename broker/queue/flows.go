@@ -35,7 +35,7 @@ func (f *family) checkNewStep(j *backlog.Job, name string, planned int) *domain.
 
 // textTooManySteps is the part of that rejection that does not depend on the step.
 func (f *family) textTooManySteps(j *backlog.Job) string {
-	return fmt.Sprintf("would give job %d more than queue_steps_max (%d) steps", j.ID, f.Limits.QueueStepsMax)
+	return fmt.Sprintf("would give job %d more than queue_steps_max (%d) steps; a long flow continues with restart", j.ID, f.Limits.QueueStepsMax)
 }
 
 // whenDurable answers without the lock, and with writing only after the writes in flight (ST-04).
@@ -58,16 +58,19 @@ func (f *family) answerUnread(s peer.Session, call peer.Call, step *flow.Step, e
 
 // answerWithValue replies with the value of a step that is done for good, once that is durable.
 func (f *family) answerWithValue(s peer.Session, call peer.Call, step *flow.Step, reply func(rows.Value) domain.Message) {
-	empty := !step.HasValue || step.ValueBytes == 0
-	f.whenDurable(s, call, step.Writing(), func(call peer.Call) {
-		if empty {
-			s.Reply(call, domain.Encode(reply(rows.Value{})))
-		} else if row, found, err := f.ReadStep(step); !found {
-			f.answerUnread(s, call, step, err)
-		} else if f.offerOrReject(s, call, row.File) {
-			s.Reply(call, domain.Encode(reply(row.Content())))
-		}
-	})
+	hasValue := step.HasValue && step.ValueBytes > 0
+	f.whenDurable(s, call, step.Writing(), func(call peer.Call) { f.replyWithValue(s, call, step, hasValue, reply) })
+}
+
+// replyWithValue reads the durable value of a step, unless that is empty, and replies. It runs without the lock.
+func (f *family) replyWithValue(s peer.Session, call peer.Call, step *flow.Step, hasValue bool, reply func(rows.Value) domain.Message) {
+	if !hasValue {
+		s.Reply(call, domain.Encode(reply(rows.Value{})))
+	} else if row, found, err := f.ReadStep(step); !found {
+		f.answerUnread(s, call, step, err)
+	} else if f.offerOrReject(s, call, row.File) {
+		s.Reply(call, domain.Encode(reply(row.Content())))
+	}
 }
 
 // isNamed reports whether a step names the job, and so depends on how it ends.

@@ -78,8 +78,13 @@ func (d *Domain) Keep(s peer.Session, call peer.Call, r pattern.Route, req wire.
 		if f.drains() {
 			granted += domain.Ms(d.Limits.DrainGraceMs)
 		}
-		if j := f.held(s, call, r, req.MessageID, req.Token, now); j != nil {
+		f.Serve(now)
+		if stay := f.stays.find(f.Jobs.Find(r, req.MessageID), req.Token); stay != nil {
+			stay.keep(granted, now)
+			s.Reply(call, domain.Encode(&wire.QueueKeepReply{Granted: uint64(granted.Milliseconds())}))
+		} else if j := f.held(s, call, r, req.MessageID, req.Token, now); j != nil {
 			f.keep(s, call, j, granted, now)
+			f.repeatRecall(j)
 		}
 	})
 }

@@ -70,7 +70,7 @@ func (f *family) copiesSteps(n *flow.Node) bool {
 		n.MarkSpent()
 		return false
 	}
-	f.copying[n] = slices.DeleteFunc(n.Steps(), func(s *flow.Step) bool { return !s.Children || n.HasOutcome() })
+	f.copying[n] = slices.DeleteFunc(n.Steps(), func(s *flow.Step) bool { return !s.EndsChildren() })
 	f.sweeper.CopySteps(n.Path(), n.ID, func() {
 		delete(f.copying, n)
 		n.MarkSpent()

@@ -196,7 +196,7 @@ func (f *family) answerBody(s peer.Session, call peer.Call, x state.Snapshot) {
 	case !found:
 		f.notFound(s, call, false)
 	default:
-		f.replyBody(s, call, value[:x.Job.Size], files)
+		f.replyBody(s, call, value[:x.Size], files)
 	}
 }
 

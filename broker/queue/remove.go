@@ -26,8 +26,12 @@ func (d *Domain) Complete(s peer.Session, call peer.Call, r pattern.Route, req w
 	})
 }
 
-// Remove removes a job that waits, or with force one that is reserved.
+// Remove removes a job that waits, or with force one that is reserved. With graceful, its flow cleans up first.
 func (d *Domain) Remove(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRemoveRequestView) {
+	if req.Graceful {
+		d.removeGracefully(s, call, r, &req)
+		return
+	}
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		if j := f.Jobs.Find(r, req.MessageID); req.FreeSlot && j != nil && j.State() == backlog.Stub {
@@ -69,6 +73,7 @@ type ending struct {
 	byHolder bool               // it is the outcome of the current reservation
 	forget   bool               // no record is kept
 	freeSlot bool               // it leaves no stub
+	cause    rows.Cause         // replaces the job's last error, if it is set
 	result   rows.Result
 	noRoom   bool // for the result
 
@@ -87,13 +92,17 @@ type removal struct {
 
 // remove adds the removal of a job to a batch, with its record if one is kept.
 func (f *family) remove(batch *store.Batch, j *backlog.Job, e ending) removal {
+	if e.state == wire.QueueJobStateCompleted && j.CancelRequested() && !f.Flows.CancelPending(j) {
+		e = ending{state: wire.QueueJobStateCancelled, byHolder: true, cause: rows.CleanedUp}
+		f.Flows.DetachChildren(batch, j)
+	}
 	x := removal{job: j, completed: e.state == wire.QueueJobStateCompleted}
 	keepMs := j.KeepFinishedMs()
 	if e.forget {
 		keepMs = 0
 	}
 	// A cancelled job that was delivered may still get a result.
-	keepsResult := keepMs == 0 && !e.forget && (e.result.Present() || !x.completed && j.Token() != 0) && f.keepsResult(j)
+	keepsResult := keepMs == 0 && !e.forget && (e.result.Present() || !x.completed && j.Token() != 0 && e.cause == rows.NoCause) && f.keepsResult(j)
 	savesResult := keepsResult && x.completed
 	if keepMs > 0 || savesResult || f.waiters.await(j) {
 		x.record = finalRecord(f.Clock, j, e, keepMs)
@@ -137,6 +146,9 @@ func finalRecord(c clock.Clock, j *backlog.Job, e ending, keepMs int64) *rows.Re
 	repaired := j.Reviving() && j.Extras().DeadOfStep
 	if keepMs == 0 || j.Erased() || repaired || j.State() == backlog.Settling { // its reason is deleted, or is being replaced
 		r.ReasonBytes = 0
+	}
+	if e.cause != rows.NoCause {
+		r.Cause, r.ReasonBytes = e.cause, 0
 	}
 	kept := e.result.Storable(keepMs > 0 && e.noRoom)
 	kept.Inline = bytes.Clone(kept.Inline)

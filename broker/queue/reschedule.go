@@ -83,7 +83,14 @@ func msUntil(c clock.Clock, unixMs uint64) int64 {
 // Reschedule changes when a waiting job is due, and deletes its journal on request.
 func (d *Domain) Reschedule(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRescheduleRequestView) {
 	d.steer(s, call, r, req.MessageID, req.ForgetJournal, func(f *family, c *settlements, j *backlog.Job) *domain.Rejection {
+		if unavailable := d.Require(wire.CapFlowJournal); req.AdvanceClock && unavailable != nil {
+			return unavailable
+		}
+		before := f.msUntilDue(j)
 		rejection := c.reschedule(f, j, &req)
+		if rejection == nil && req.AdvanceClock {
+			advanceClock(&c.batch, j, before-f.msUntilDue(j))
+		}
 		if rejection == nil && req.ForgetJournal {
 			f.forgetJournal(&c.batch, j)
 		}

@@ -133,7 +133,7 @@ func (f *family) pick(r *matching.Request, only *backlog.Queue) (taken []reserva
 		}
 		j := q.FirstReady(r.Takes)
 		f.domain.metrics.ExaminedTotal.Inc()
-		if f.setAside(r, j, now) {
+		if f.setAside(r.Worker, r.Terms, j, now) {
 			passed++
 			continue
 		}
@@ -161,6 +161,7 @@ func (f *family) pick(r *matching.Request, only *backlog.Queue) (taken []reserva
 			j.Book(booking)
 			f.ReportIndex()
 		}
+		f.stays.noteDelivery(j, r)
 		if r.Routed() {
 			q.Rotate(r.Takes)
 		}
@@ -174,18 +175,18 @@ func (f *family) pick(r *matching.Request, only *backlog.Queue) (taken []reserva
 // setAside takes a ready job out of a request's way, if it has expired before its timer has fired,
 // must not be redelivered, is about to be cancelled with its flow, is blocked by a review that has not
 // reached it, or would be the session's second suspect.
-func (f *family) setAside(r *matching.Request, j *backlog.Job, now clock.Instant) bool {
+func (f *family) setAside(w *matching.Worker, terms outcome.Terms, j *backlog.Job, now clock.Instant) bool {
 	switch {
 	case j.Expired(now):
 		f.attempts.end(j, outcome.Event{Kind: outcome.LifetimeEnded})
 	case f.Jobs.UnconfirmedTooOften(j): // its last count arrived while another outcome was being stored
 		f.attempts.end(j, outcome.Event{Kind: outcome.Unconfirmed})
-	case j.HasSuccessor() && !j.Overtaken(): // after a start, before cancelReplaced has reached it
+	case j.HasSuccessor() && !j.Overtaken(), f.isWithdrawn(j): // after a start, before cancelReplaced has reached it
 		f.attempts.end(j, outcome.Event{Kind: outcome.Released})
 	case f.awaitsCancellation(j): // to cancel it here would make dead letters of the jobs that wait for it
 		f.Jobs.Return(j, backlog.Delayed, f.Jobs.Requeued(j.Details, time.Second), now.Add(time.Second))
 	case f.Jobs.BlockEarly(j):
-	case r.Terms.Has(outcome.EndsWithSettle) && outcome.Suspect(j.Details) && r.Worker.Held.HasSuspect():
+	case terms.Has(outcome.EndsWithSettle) && outcome.Suspect(j.Details) && w.Held.HasSuspect():
 		f.attempts.publish(f.attempts.decide(j, outcome.Event{Kind: outcome.SecondSuspect})) // not worth a write
 	default:
 		return false

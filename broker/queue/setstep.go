@@ -49,13 +49,25 @@ func (f *family) setStep(
 	if j == nil {
 		return
 	}
+	if req.HasGeneration && req.Generation <= j.Restarts() {
+		f.whenDurable(s, call, j.State() == backlog.Settling, func(call peer.Call) {
+			f.Do(func() {
+				f.ReplyError(s, call, wire.CodeQueueMessageNotFound, "the job's flow has restarted since this step began")
+			})
+		})
+		return
+	}
 	hold, unknown := f.holdValue(value)
 	defer hold.Release()
 	if unknown != nil && !f.Flows.Node(j.ID).Step(name).Decided() {
 		f.ReplyError(s, call, unknown.Code, unknown.Text)
 		return
 	}
-	c, done, rejection := f.setValue(j, name, value, false)
+	source := firstValue
+	if !req.HasGeneration && !req.HasCall && !runsJob(s, j) && f.Flows.HasEntries(j.ID) && !f.Flows.HasCall(j.ID, name) {
+		source = signalValue
+	}
+	c, done, rejection := f.setValue(j, name, value, source)
 	if rejection == nil && req.HasCall {
 		f.noteEntry(&c.batch, j, name, rows.Call, req.Call)
 	}
@@ -79,11 +91,20 @@ func setStepReply(value rows.Value, duplicate, timedOut bool) domain.Message {
 	return reply
 }
 
-// setValue gives a step its value. It returns the step instead if that is already done, unless replace overwrites its
-// value.
+// valueSource says what a value is to its step.
+type valueSource uint8
+
+const (
+	firstValue     valueSource = iota
+	signalValue                // a first value that does not come from the job's scope, so a restart must keep it
+	correctedValue             // an operator's, which overwrites the step's result
+)
+
+// setValue gives a step its value. It returns the step instead if that is already done, unless the value corrects it.
 func (f *family) setValue(
-	j *backlog.Job, name string, value rows.Value, replace bool,
+	j *backlog.Job, name string, value rows.Value, source valueSource,
 ) (c change, done *flow.Step, rejection *domain.Rejection) {
+	replace := source == correctedValue
 	// SET_STEP has no token, so a checkpoint looks like a signal, and its handler may have outlasted the reservation.
 	fromHandler := j.Token() != 0 && j.Awaits() == "" || f.Flows.HasCall(j.ID, name)
 	done, rejection = f.checkValue(j, name, value, fromHandler)
@@ -96,6 +117,9 @@ func (f *family) setValue(
 	f.skipOccurrence(j)
 	if replace {
 		f.Flows.ForgetEntriesAfter(&c.batch, j, name)
+	}
+	if source == signalValue {
+		return f.storeSignal(j, name, flow.Signal{Value: value}), nil, nil
 	}
 	step := f.Flows.SetValue(&c.batch, j, name, value)
 	c.publish = func() { f.Flows.Publish(step) }

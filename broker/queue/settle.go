@@ -66,6 +66,7 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 		amends := false
 		for x := range req.Settlements.All() {
 			j := q.Find(x.MessageID)
+			f.stays.find(j, x.Token).end()
 			hold, unknown := f.holdResult(&x, copies)
 			holds.Add(hold)
 			if unknown != nil {
@@ -214,7 +215,9 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 // fail adds a fate. Its job looks reserved until that is durable.
 func (c *settlements) fail(f *family, x fate) {
 	if x.Cancel {
-		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
+		if x.job.HasSuccessor() {
+			f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
+		}
 		c.removed = append(c.removed, f.remove(&c.batch, x.job, ending{state: wire.QueueJobStateCancelled, byHolder: true}))
 		return
 	}

@@ -44,6 +44,8 @@ type completePart struct {
 	settlement wire.QueueSettlementView
 	session    uint64       // that stands for the holder if the part has no token; otherwise 0
 	job        *backlog.Job // that Check has found
+	heir       *sendPart    // that takes over the job's unique key, or nil
+	legacy     legacy       // that passes to the heir
 }
 
 // NewShare returns a share without parts.
@@ -125,6 +127,9 @@ func (s *Share) Check() *domain.Rejection {
 			const text = "this delivery of the job was suspended, or is not its latest"
 			return &domain.Rejection{Part: p.index, Code: wire.CodeQueueMessageNotFound, Text: text}
 		}
+		if rejection := s.findHeir(f, p); rejection != nil {
+			return rejection
+		}
 		freed := growthOf(p.job).plus(growth{bytes: f.Flows.Node(p.job.ID).ValueBytes()})
 		queues[p.route.Path()], total = queues[p.route.Path()].less(freed), total.less(freed)
 		if p.job.Chained() {
@@ -181,7 +186,11 @@ func (s *Share) Freed() (freed int64) {
 func (s *Share) Apply(batch *store.Batch, results []uint64) {
 	f := s.mailbox.Family
 	for i := range s.completions {
-		s.completed.write(f, s.completions[i].job, &s.completions[i].settlement, nil)
+		p := &s.completions[i]
+		for _, signal := range p.legacy.Signals { // so that none is logged as lost
+			f.Flows.Take(nil, p.job, signal.Step.Name)
+		}
+		s.completed.write(f, p.job, &p.settlement, nil)
 	}
 	*batch = append(*batch, s.completed.batch...)
 	for i := range s.sends {
@@ -191,10 +200,21 @@ func (s *Share) Apply(batch *store.Batch, results []uint64) {
 		}
 	}
 	s.writeSteps(f, batch, results)
+	for _, p := range s.completions {
+		if p.heir != nil && p.heir.sent.last != nil {
+			s.completed.steps = append(s.completed.steps, f.Flows.Inherit(batch, p.heir.sent.last, p.legacy.Legacy)...)
+		}
+	}
 }
 
-// EndAttempt is part of domain.Share. Queues hold nothing for a commit.
-func (s *Share) EndAttempt() {}
+// EndAttempt is part of domain.Share.
+func (s *Share) EndAttempt() {
+	for i := range s.completions {
+		p := &s.completions[i]
+		p.legacy.hold.Release()
+		p.heir, p.legacy = nil, legacy{}
+	}
+}
 
 // Publish is part of domain.Share.
 func (s *Share) Publish() {

@@ -1,10 +1,13 @@
 package queue
 
 import (
+	"fmt"
+
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/flow"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -30,11 +33,17 @@ func (d *Domain) Signal(s peer.Session, call peer.Call, r pattern.Route, req wir
 		if j == nil {
 			return
 		}
-		n := f.Flows.Node(j.ID)
-		next, duplicate := n.NextSignal(name, key)
+		next, duplicate := f.Flows.StepForSignal(j.ID, name, key, req.Exact)
+		step := f.Flows.Node(j.ID).Step(next)
 		if duplicate {
 			reply := domain.Encode(&wire.QueueSignalReply{Step: next, Duplicate: true})
-			f.whenDurable(s, call, n.Step(next).Writing(), func(call peer.Call) { s.Reply(call, reply) })
+			f.whenDurable(s, call, step == nil || step.Writing(), func(call peer.Call) { s.Reply(call, reply) })
+			return
+		}
+		if ended := whyWaitEnded(step, now); req.Exact && ended != "" {
+			f.whenDurable(s, call, step.Writing(), func(call peer.Call) {
+				f.ReplyError(s, call, wire.CodeQueueWaitEnded, fmt.Sprintf("the wait %q %s", name, ended))
+			})
 			return
 		}
 		hold, rejection := f.holdValue(value)
@@ -47,13 +56,34 @@ func (d *Domain) Signal(s peer.Session, call peer.Call, r pattern.Route, req wir
 			return
 		}
 		f.skipOccurrence(j)
-		var c change
-		f.Flows.MarkSignal(f.forMarks(&c.batch), j, next)
-		step := f.Flows.SetSignal(&c.batch, j, next, key, value)
-		c.publish = func() { f.Flows.Publish(step) }
+		c := f.storeSignal(j, next, flow.Signal{Value: value, Key: key, Exact: req.Exact && d.Stores(wire.CapFlowJournal)})
 		request, reply := f.Hold(s, call), domain.Encode(&wire.QueueSignalReply{Step: next})
 		f.submit(c, func() { request.Reply(reply) })
 	})
+}
+
+// storeSignal gives a signal to a step without a value.
+func (f *family) storeSignal(j *backlog.Job, name string, signal flow.Signal) (c change) {
+	f.Flows.MarkSignal(f.forMarks(&c.batch), j, name)
+	step := f.Flows.SetSignal(&c.batch, j, name, signal)
+	c.publish = func() { f.Flows.Publish(step) }
+	return c
+}
+
+// whyWaitEnded returns why a signal comes too late for a step, which may be nil, or else the empty string.
+func whyWaitEnded(step *flow.Step, now clock.Instant) string {
+	if step == nil {
+		return ""
+	}
+	switch _, timedOut := step.State(now); {
+	case step.Cancelled:
+		return "was cancelled"
+	case timedOut:
+		return "has timed out"
+	case step.Decided():
+		return "already has an answer"
+	}
+	return ""
 }
 
 // checkSignal returns why a step without a value cannot take a signal. One for which the job already waits needs no

@@ -64,7 +64,15 @@ type stepJob struct {
 
 // pageOfStepJobs returns as many jobs from an index on as fit a reply, and that reply without them.
 func pageOfStepJobs(step *flow.Step, start uint32) (jobs []stepJob, reply *wire.QueueStepJobsReply) {
-	room := stepJobsRoom
+	jobs, _ = stepJobsWithin(step, start, stepJobsRoom)
+	if next := uint64(start) + uint64(len(jobs)); next < uint64(len(step.Jobs())) {
+		return jobs, &wire.QueueStepJobsReply{Next: uint32(next), HasNext: true}
+	}
+	return jobs, &wire.QueueStepJobsReply{}
+}
+
+// stepJobsWithin returns as many jobs from an index on as fit some bytes of a reply, and the bytes that are left.
+func stepJobsWithin(step *flow.Step, start uint32, room int) (jobs []stepJob, left int) {
 	for i := start; i < uint32(len(step.Jobs())); i++ {
 		n := step.Jobs()[i]
 		x := stepJob{node: n, state: step.JobState(int(i))}
@@ -77,11 +85,11 @@ func pageOfStepJobs(step *flow.Step, start uint32) (jobs []stepJob, reply *wire.
 			room -= bounds.QueueReasonBytesMax // a later failure may replace the reason before it is read
 		}
 		if room < 0 || len(jobs) == bounds.QueueBatchMax {
-			return jobs, &wire.QueueStepJobsReply{Next: i, HasNext: true}
+			break
 		}
 		jobs = append(jobs, x)
 	}
-	return jobs, &wire.QueueStepJobsReply{}
+	return jobs, room
 }
 
 // answerStepJobs authorizes and reads a page and replies, without the lock.

@@ -20,10 +20,10 @@ import (
 // The bytes that a page has for steps, and an upper limit for those of a step beside its strings and its value.
 var (
 	emptyPage = len(domain.Encode(&wire.QueueStepsReply{HasNext: true}))
-	stepsRoom = bounds.ReplyValueMax - len(domain.Encode(&wire.QueueStepsReply{HasNext: true, HasExtraPatience: true})) -
+	stepsRoom = bounds.ReplyValueMax - len(domain.Encode(&wire.QueueStepsReply{HasNext: true, HasExtraPatience: true, HasGeneration: true, HasClock: true})) -
 		bounds.QueueStepNameBytesMax
 	stepFrame = len(domain.Encode(&wire.QueueStepsReply{HasNext: true, Steps: []wire.QueueStep{
-		{HasDeadline: true, HasValue: true, HasClosed: true, HasAny: true, HasCreatedAt: true, HasDoneAt: true},
+		{HasDeadline: true, HasValue: true, HasClosed: true, HasAny: true, HasCreatedAt: true, HasDoneAt: true, HasCancelled: true},
 	}})) - emptyPage
 	// entriesFrame is an upper limit for what a step's entries add, apart from their names.
 	entriesFrame = len(domain.Encode(&wire.QueueStepsReply{Steps: []wire.QueueStep{{HasCall: true, HasWaitCall: true}}})) -
@@ -66,15 +66,25 @@ func (d *Domain) Steps(s peer.Session, call peer.Call, r pattern.Route, req wire
 			return
 		}
 		opensScope := req.HasScopeToken && j.HeldBy(j.Holder(), req.ScopeToken, now)
+		if opensScope && req.HasName && req.Stopping && mayHandOver(j) {
+			s.Reply(call, handOverReply)
+			return
+		}
 		l, rejection := f.beginListing(s, j, &req, opensScope)
-		if rejection != nil {
-			f.ReplyError(s, call, rejection.Code, rejection.Text)
+		if rejection != nil { // a cancel must be durable before a handler acts on it
+			f.whenDurable(s, call, rejection.Code == wire.CodeQueueJobCancelled, func(call peer.Call) {
+				f.ReplyError(s, call, rejection.Code, rejection.Text)
+			})
 			return
 		}
 		reply, omitValues := l.page(now), req.OmitValues
 		steps := l.steps[:min(len(reply.Steps), len(l.steps))]
 		if opensScope {
 			listAsNotClosed(reply.Steps, steps, f.Flows, j.ID)
+		}
+		if req.HasScopeToken && s.Wants(wire.CapFlowJournal) {
+			reply.Generation, reply.HasGeneration = j.Restarts()+1, !req.HasName
+			reply.Clock, reply.HasClock = uint64(f.clockOf(j)), req.HasName
 		}
 		if l.extraPatience > 0 {
 			reply.ExtraPatience, reply.HasExtraPatience = uint64(l.extraPatience.Milliseconds()), true
@@ -98,11 +108,11 @@ type listing struct {
 func (f *family) beginListing(
 	s peer.Session, j *backlog.Job, req *wire.QueueStepsRequestView, opensScope bool,
 ) (l listing, rejection *domain.Rejection) {
-	if req.HasCall && !opensScope {
+	if (req.HasCall || req.HasScopeToken && j.Restarts() > 0) && !opensScope {
 		return l, reject(wire.CodeQueueInflightExpired, wire.TextInflightExpired)
 	}
 	if opensScope {
-		if unfit := f.openScope(s, j, req.HasCall); unfit != nil {
+		if unfit := f.openScope(s, j, req.HasName); unfit != nil {
 			return l, unfit
 		}
 	}
@@ -115,7 +125,7 @@ func (f *family) beginListing(
 	}
 	rejection = l.selectSteps(f.Flows.Node(j.ID), req)
 	if rejection == nil && req.HasName && !req.Finished { // with that option, no handler asks
-		rejection = f.readBeforeFunction(s, j, req)
+		rejection = f.readBeforeFunction(s, j, req, opensScope)
 	}
 	return l, rejection
 }
@@ -137,13 +147,20 @@ func postponeLateEntries(entries map[string]flow.Entries) time.Duration {
 }
 
 // readBeforeFunction returns why a step cannot be read by its name, as a handler does before the step's function.
-func (f *family) readBeforeFunction(s peer.Session, j *backlog.Job, req *wire.QueueStepsRequestView) *domain.Rejection {
+func (f *family) readBeforeFunction(
+	s peer.Session, j *backlog.Job, req *wire.QueueStepsRequestView, inScope bool,
+) *domain.Rejection {
 	name := string(req.Name)
-	takes := (runsJob(s, j) || req.HasCall) && !req.OmitValues
+	takes := (runsJob(s, j) || inScope) && !req.OmitValues
 	if takes {
 		if unfit := checkReader(s, j, f.Flows.Node(j.ID).Step(name), false); unfit != nil {
 			return unfit
 		}
+	}
+	step := f.Flows.Node(j.ID).Step(name)
+	cancels := inScope && !req.Shield && f.Flows.CancelPending(j) && !step.Decided() && (step == nil || !step.HasJobs())
+	if cancels && !f.Flows.CancelDue(j) {
+		return reject(wire.CodeQueueFull, "the job has a graceful cancel, and waits until its children have cleaned up")
 	}
 	if rejection := f.beginStep(j, name); rejection != nil {
 		return rejection
@@ -156,8 +173,16 @@ func (f *family) readBeforeFunction(s peer.Session, j *backlog.Job, req *wire.Qu
 		f.noteEntry(&batch, j, name, rows.Call, req.Call)
 	}
 	f.submitNotes(batch)
+	if cancels {
+		return reject(wire.CodeQueueJobCancelled, textCancelled)
+	}
 	return nil
 }
+
+var handOverReply = domain.Encode(&wire.QueueStepsReply{HandOver: true, HasHandOver: true})
+
+// mayHandOver reports whether a release is sure to leave the job to another worker.
+func mayHandOver(j *backlog.Job) bool { return !j.HasSuccessor() && j.LifetimeMs == 0 }
 
 // selectSteps keeps the steps that a request asks for. n may be nil.
 func (l *listing) selectSteps(n *flow.Node, req *wire.QueueStepsRequestView) *domain.Rejection {

@@ -25,6 +25,7 @@ func (f *family) openScope(s peer.Session, j *backlog.Job, isCall bool) *domain.
 	if !s.Wants(wire.CapFlowJournal) && f.Flows.HasEntries(j.ID) {
 		noteUnfit(j, "the flow has a journal, which this worker's SDK does not check")
 	}
+	checkCancellable(s, j)
 	return rejectUnfit(j)
 }
 
@@ -34,11 +35,19 @@ func checkReader(s peer.Session, j *backlog.Job, step *flow.Step, inScope bool) 
 	if step != nil && step.Scoped && !inScope && !j.Run().InScope {
 		noteUnfit(j, fmt.Sprintf("step %q belongs to the scope flow, which this handler has not opened", step.Name))
 	}
+	checkCancellable(s, j)
 	rejection := rejectUnfit(j)
 	if step != nil && step.Large() && !readsFiles(s) {
 		noteUnfit(j, fmt.Sprintf("step %q has a value that is too large for this worker's SDK", step.Name))
 	}
 	return rejection
+}
+
+// checkCancellable makes a handler unfit that would take a cancelled step for one that has timed out.
+func checkCancellable(s peer.Session, j *backlog.Job) {
+	if j.CancelRequested() && !s.Wants(wire.CapFlowJournal) {
+		noteUnfit(j, "the flow has a graceful cancel, which this worker's SDK does not know")
+	}
 }
 
 // checkResultsReader is checkReader for the results of a step's jobs.

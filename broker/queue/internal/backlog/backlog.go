@@ -65,6 +65,8 @@ type Backlog struct {
 	Env Env
 	// OnSuspend is called when a job has become suspended, unless it is nil. It must not move a job.
 	OnSuspend func(*Job)
+	// OnLeaveSuspension is called when a suspended job gets another state, unless it is nil. It must not move a job.
+	OnLeaveSuspension func(*Job)
 	// OnErase appends to the batch that removes a job, unless it is nil. A pointer would move every batch to the heap.
 	OnErase func(store.Batch, *Job) store.Batch
 	// OnSilence is called when a watched job has become silent, but only once a minute while its queue has such jobs.

@@ -65,3 +65,12 @@ func (q *Queue) chargeJob(j *Job, sign int64) {
 		c.Jobs, c.Bytes, c.Index = c.Jobs+sign, c.Bytes+bytes, c.Index+index
 	}
 }
+
+// Restart gives a reserved job the size of a new inline body, and counts that restart of its flow.
+func (j *Job) Restart(size uint16) {
+	j.Queue.chargeJob(j, -1)
+	d := *j.Details
+	d.LargeBody = 0
+	j.Size, j.Details = size, d.Marked(func(s *wire.QueueStoredJob) { s.Restarts++ })
+	j.Queue.chargeJob(j, 1)
+}

@@ -116,6 +116,10 @@ func (b *Backlog) changeState(j *Job, to State, d *rows.Details) {
 		q.deleteReady(j)
 	case Blocked:
 		q.blockedWith(j).Delete(j)
+	case Suspended:
+		if to != Suspended && b.OnLeaveSuspension != nil {
+			b.OnLeaveSuspension(j)
+		}
 	case Dead:
 		q.dead.Delete(j.ID)
 		q.stats.DeadBytes -= j.Charge()

@@ -1,5 +1,12 @@
 package backlog
 
+import (
+	"time"
+
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+)
+
 // Run is what a handler has done with its job's steps during one reservation. It is in memory only.
 type Run struct {
 	Sends    map[string]Send // by the name of an existing step, so at most queue_steps_max
@@ -11,6 +18,17 @@ type Run struct {
 	Unfit    string // why the handler cannot continue the flow, so that the job goes to another one
 
 	Occurrence uint64 // the id of the successor that a schedule has sent, or 0
+
+	Recalled bool   // its holder was told of its graceful cancel
+	Taker    *Taker // nil unless the run may stay in its worker through a wait
+	StayedAt string // the step through whose wait the run has stayed, if that has begun this reservation
+}
+
+// Taker is how a worker has asked for a job, so that it can be given the job again on the same terms.
+type Taker struct {
+	Selector    pattern.Selector
+	Takes       domain.Payload
+	Reservation time.Duration
 }
 
 // Send identifies a request with children.

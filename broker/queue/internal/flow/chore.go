@@ -15,6 +15,7 @@ const (
 	Revive              // the step of which it died is no longer broken
 	CloseAfter          // its step after is done with allowed failures
 	Decide              // the step for which it waits has a winner
+	Cancel              // its graceful cancel is pending
 	DeleteStep          // it has ended, and a step is left
 	DeleteOutcome       // no step names it or belongs to it
 )
@@ -27,6 +28,8 @@ func (x *Index) choreOf(n *Node) (Chore, *Step) {
 		return DeleteStep, n.newestStep()
 	case j == nil && n.hasOutcome && len(n.namedBy) == 0:
 		return DeleteOutcome, nil
+	case j != nil && j.State() != backlog.Dead && x.CancelPending(j):
+		return Cancel, nil
 	case n.awaits() == "" || j.Erased():
 		return None, nil
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/queue/internal/admission"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 )
 
 // Index has the jobs of a family that have a step, or that a step names.
@@ -30,6 +31,8 @@ type Index struct {
 
 	journals map[uint64]*journal        // by job
 	sums     map[*Node]admission.Amount // what large flows hold
+	// unsyncedSignals has the values of signals until the store has them, because a restart may have to move them.
+	unsyncedSignals map[*Step]rows.Value
 
 	steps, outcomes, bytes int64
 	values                 admission.Amount // of all steps and outcomes
@@ -40,7 +43,7 @@ type Index struct {
 // New returns an index without steps for the jobs of a backlog.
 func New(family uint32, jobs *backlog.Backlog) *Index {
 	x := &Index{family: family, jobs: jobs, nodes: map[uint64]*Node{}, queues: map[string]*usage{}}
-	x.sums = map[*Node]admission.Amount{}
+	x.sums, x.unsyncedSignals = map[*Node]admission.Amount{}, map[*Step]rows.Value{}
 	x.journals, jobs.OnErase = map[uint64]*journal{}, x.eraseJournal
 	jobs.OnSuspend = func(j *backlog.Job) {
 		if n := x.nodes[j.ID]; n != nil {

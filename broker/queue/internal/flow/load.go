@@ -78,6 +78,7 @@ func (x *Index) put(row *rows.Step) *Step {
 	s.HasValue, s.ValueBytes = row.HasValue, uint32(row.Content().Size())
 	s.Children, s.AllowFailure, s.Closed, s.TimedOut = row.Children, row.AllowFailure, row.Closed, row.TimedOut
 	s.Failed, s.Scoped, s.signal, s.placed, s.links = row.Failed, row.Scoped, row.Signal, row.Placed, nil
+	s.Cancelled, s.exact, s.detached = row.Cancelled, row.Exact, row.Detached
 	if !row.Links.Empty() {
 		s.links = new(row.Links)
 	}

@@ -15,7 +15,7 @@ func (x *Index) Outline(n *Node, listed []*Step) (outline rows.Outline) {
 		o.State, o.TimedOut = s.State(x.clock().Now())
 		for _, member := range s.jobs {
 			end := member.end
-			if end == unfinished && s.Children && !n.hasOutcome {
+			if end == unfinished && s.EndsChildren() {
 				end = wire.QueueJobStateCancelled
 			}
 			o.Jobs = append(o.Jobs, end)

@@ -26,8 +26,8 @@ func (s *Step) packable() bool {
 }
 
 // packedFlags returns the flags that a packed step can have, in the order of their bits.
-func (s *Step) packedFlags() [7]*bool {
-	return [...]*bool{&s.HasValue, &s.Closed, &s.TimedOut, &s.Failed, &s.signal, &s.placed, &s.Scoped}
+func (s *Step) packedFlags() [9]*bool {
+	return [...]*bool{&s.HasValue, &s.Closed, &s.TimedOut, &s.Failed, &s.signal, &s.placed, &s.Scoped, &s.Cancelled, &s.exact}
 }
 
 // all yields the entries with their offsets.

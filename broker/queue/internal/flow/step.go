@@ -22,14 +22,17 @@ type Step struct {
 	ValueBytes            uint32 // of its value, even a large one, or its failure
 
 	HasValue, Children, AllowFailure, Closed, TimedOut, Failed, Scoped bool
+	// Cancelled says that a graceful cancel has closed it.
+	Cancelled bool
 
 	signal, placed    bool
-	deleted           bool            // see Publish; Deleted also knows about packed steps
-	packed            bool            // it is a copy of an entry in Node.packed
-	links             *rows.StepLinks // nil without any
+	exact, detached   bool
+	deleted           bool  // see Publish; Deleted also knows about packed steps
+	packed            bool  // it is a copy of an entry in Node.packed
+	writes            int16 // of its row that are not durable yet
 	ordinal           uint32
-	writes            int32 // of its row that are not durable yet
-	completed, failed int32 // of its jobs
+	completed, failed int32           // of its jobs
+	links             *rows.StepLinks // nil without any
 	timeoutMs         int64
 	deadline          clock.Instant
 	jobs              []*Node
@@ -62,8 +65,14 @@ func (s *Step) Awaited() bool { return s.Owner.awaits() == s.Name }
 // Writing reports whether its latest change is not durable yet.
 func (s *Step) Writing() bool { return s.writes > 0 }
 
-// Deleted reports whether the deletion of its row is submitted.
-func (s *Step) Deleted() bool { return s.Owner.Step(s.Name) == nil }
+// Deleted reports whether the deletion of its row is submitted. After a restart, a newer step may have its name.
+func (s *Step) Deleted() bool {
+	present := s.Owner.Step(s.Name)
+	return present == nil || present != s && (present.Writing() || present.CreatedMs != s.CreatedMs)
+}
+
+// Settled reports whether the step is done, and no signal or retry can change it.
+func (s *Step) Settled() bool { return s.HasValue || s.Closed || s.jobsEnded() && s.failed == 0 }
 
 // Broken reports whether a failed job keeps the step from being done. s may be nil.
 func (s *Step) Broken() bool { return s != nil && s.failed > 0 && !s.AllowFailure && !s.Closed }
@@ -135,7 +144,7 @@ func (s *Step) Culprit() (culprit *Node) {
 // Describe returns the step as STEPS lists it, without its value and its failure.
 func (s *Step) Describe(now clock.Instant) wire.QueueStep {
 	state, timedOut := s.State(now)
-	closed := s.HasValue || s.Closed || s.jobsEnded() && s.failed == 0
+	closed := s.Settled()
 	doneAt := rows.DoneAt(s.doneMs, s.DeadlineMs, timedOut)
 	return wire.QueueStep{
 		CreatedAt: uint64(s.CreatedMs), HasCreatedAt: true, DoneAt: doneAt, HasDoneAt: doneAt != 0,
@@ -143,6 +152,7 @@ func (s *Step) Describe(now clock.Instant) wire.QueueStep {
 		Jobs: uint32(len(s.jobs)), Completed: uint32(s.completed), Failed: uint32(s.failed),
 		Deadline: uint64(s.DeadlineMs), HasDeadline: s.DeadlineMs != 0, HasValue: s.HasValue,
 		Closed: closed, HasClosed: closed, HasFailure: s.Failed, Any: s.Links().Any, HasAny: len(s.Links().Any) > 0,
+		Cancelled: s.Cancelled, HasCancelled: s.Cancelled,
 	}
 }
 
@@ -162,7 +172,7 @@ func (s *Step) row() rows.Step {
 	row := rows.Step{
 		StepRef: s.Ref(), Ordinal: s.ordinal, CreatedMs: s.CreatedMs, DeadlineMs: s.DeadlineMs, TimeoutMs: s.timeoutMs,
 		Children: s.Children, AllowFailure: s.AllowFailure, Jobs: make([]rows.StepJob, len(s.jobs)),
-		DoneMs: s.doneMs, Signal: s.signal, Placed: s.placed, Scoped: s.Scoped, Links: *s.Links(),
+		DoneMs: s.doneMs, Signal: s.signal, Exact: s.exact, Placed: s.placed, Scoped: s.Scoped, Links: *s.Links(),
 	}
 	for i, n := range s.jobs {
 		row.Jobs[i] = rows.StepJob{Path: n.Path(), ID: n.ID}

@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"bytes"
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
@@ -19,18 +20,27 @@ func (x *Index) SetValue(batch *store.Batch, j *backlog.Job, name string, value 
 	return x.write(batch, &row)
 }
 
-// SetSignal gives a signal's value to a job's step. The key may be empty.
-func (x *Index) SetSignal(batch *store.Batch, j *backlog.Job, name, key string, value rows.Value) *Step {
+// Signal is a value that another program has sent to a job.
+type Signal struct {
+	rows.Value
+	Key   string // its idempotency key, or empty
+	Exact bool   // it answers one step, and no later wait with that name
+}
+
+// SetSignal gives a signal to a job's step.
+func (x *Index) SetSignal(batch *store.Batch, j *backlog.Job, name string, signal Signal) *Step {
 	row := x.rowOf(j, name)
-	row.HasValue, row.Value, row.File, row.Signal, row.Links.Key = true, value.Inline, value.File, true, key
+	row.HasValue, row.Value, row.File = true, signal.Inline, signal.File
+	row.Signal, row.Links.Key, row.Exact = true, signal.Key, signal.Exact
 	return x.write(batch, &row)
 }
 
-// SetFailure closes a job's step with an encoded failure. It is listed after the step follows, or else first.
-func (x *Index) SetFailure(batch *store.Batch, j *backlog.Job, name, follows string, failure []byte) *Step {
+// SetFailure closes a job's step with an encoded failure. It is listed after the step follows, or else first. With
+// cancelled, the failure is the job's graceful cancel.
+func (x *Index) SetFailure(batch *store.Batch, j *backlog.Job, name, follows string, failure []byte, cancelled bool) *Step {
 	row := x.rowOf(j, name)
 	row.Failed, row.Value, row.Closed, row.TimedOut = true, failure, true, true
-	row.Placed, row.Links.Follows = true, follows
+	row.Placed, row.Links.Follows, row.Cancelled = true, follows, cancelled
 	return x.write(batch, &row)
 }
 
@@ -73,13 +83,19 @@ func (x *Index) SetDeadline(batch *store.Batch, j *backlog.Job, name string, tim
 
 // Close records a done step's timeout and the states of its jobs.
 func (x *Index) Close(batch *store.Batch, s *Step) *Step {
-	row := s.row()
+	row := s.closedRow()
 	_, row.TimedOut = s.State(x.clock().Now())
-	row.Closed = true
-	for i, n := range s.jobs {
-		row.Jobs[i].Seen = n.State()
-	}
 	return x.write(batch, &row)
+}
+
+// closedRow returns the row of a step without a value that keeps the states of its jobs as its handler sees them.
+func (s *Step) closedRow() rows.Step {
+	row := s.row()
+	row.Closed, row.TimedOut, row.Cancelled = true, s.TimedOut, s.Cancelled
+	for i := range s.jobs {
+		row.Jobs[i].Seen = s.JobState(i)
+	}
+	return row
 }
 
 // rowOf returns the row of a job's step, or a new one.
@@ -114,6 +130,9 @@ func (x *Index) write(batch *store.Batch, row *rows.Step) *Step {
 	row.Save(batch, x.family)
 	s := x.put(row)
 	s.writes++
+	if row.Signal {
+		x.unsyncedSignals[s] = rows.Value{Inline: bytes.Clone(row.Value), File: row.File}
+	}
 	return s
 }
 
@@ -122,6 +141,9 @@ func (x *Index) write(batch *store.Batch, row *rows.Step) *Step {
 func (x *Index) Publish(steps ...*Step) {
 	for _, s := range steps {
 		s.writes--
+		if s.signal && !s.Writing() {
+			delete(x.unsyncedSignals, s)
+		}
 		if !s.deleted {
 			x.packIfFinished(s)
 			x.review(s.Owner)

@@ -81,7 +81,7 @@ func (s *Sweeper) rewrite(slice []amendment) (batch store.Batch) {
 		key := store.QueueRecords.At(f.Number, a.Path, a.ID)
 		value, _, _ := f.Store.Get(key) // a GET reports a record that cannot be read
 		r, ok := rows.DecodeRecord(store.Split(key), value)
-		if !ok || r.State != wire.QueueJobStateCancelled || r.SentAt != a.SentMs {
+		if !ok || r.State != wire.QueueJobStateCancelled || r.SentAt != a.SentMs || r.Cause == rows.CleanedUp {
 			continue
 		}
 		r.Expiry(f.Number, a.Path, len(value)).EraseRecord(&batch) // a mirror counts a record when it is set

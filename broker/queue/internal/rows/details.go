@@ -149,6 +149,9 @@ const (
 	StepBroken
 	ResultNotStored
 	StepLost // only a salvage gives it
+
+	// Only a record has this one, from format 15 on.
+	CleanedUp
 )
 
 var causeTexts = [...]string{
@@ -165,6 +168,8 @@ var causeTexts = [...]string{
 	StepBroken:      "a job of the awaited step is dead or cancelled",
 	ResultNotStored: "storage had no room for the result that its flow needs",
 	StepLost:        "a step or a result of its flow was lost in a salvage",
+
+	CleanedUp: "cancelled gracefully",
 }
 
 func (c Cause) String() string { return causeTexts[c] }

@@ -65,6 +65,9 @@ type Step struct {
 	Signal       bool // SIGNAL has given it its value
 	Placed       bool // it is listed after Links.Follows, or else first
 	Scoped       bool // a handler in the scope has written it
+	Cancelled    bool // a graceful cancel has closed it; from format 15 on, like the next two
+	Exact        bool // its signal answers only this step
+	Detached     bool // its children continue although their parent has ended as cancelled
 	Links        StepLinks
 }
 
@@ -135,10 +138,10 @@ type StepJob struct {
 }
 
 // flags returns the fields in the order of their bits.
-func (s *Step) flags(hasLinks, hasDone, large *bool) [12]*bool {
+func (s *Step) flags(hasLinks, hasDone, large *bool) [15]*bool {
 	return [...]*bool{
 		&s.HasValue, &s.Children, &s.AllowFailure, &s.Closed, &s.TimedOut, &s.Failed, &s.Signal, hasLinks, &s.Placed,
-		hasDone, large, &s.Scoped,
+		hasDone, large, &s.Scoped, &s.Cancelled, &s.Exact, &s.Detached,
 	}
 }
 
@@ -191,6 +194,8 @@ func DecodeStep(k store.Key, value []byte) (s Step, ok bool) {
 	s.Ordinal, s.CreatedMs, s.DeadlineMs, s.TimeoutMs = uint32(ordinal), int64(created), int64(deadline), int64(timeout)
 	switch s.StepRef, ok = DecodeStepRef(k); {
 	case !ok:
+	case s.Cancelled && !s.TimedOut, s.Exact && !s.Signal, s.Detached && !s.Children:
+		ok = false
 	case s.Failed:
 		s.Value = rest
 		_, ok = s.Failure()

@@ -30,7 +30,8 @@ func (x *Extras) SetStored(s wire.QueueStoredJob) {
 	s.HasReplaced, s.HasChosenTime = s.Replaced, s.ChosenTime
 	s.HasSuperseded, s.HasCompletedGroup, s.HasSupersedesOlder = s.Superseded, s.CompletedGroup != "", s.SupersedesOlder
 	s.HasCorrectionID, s.HasCorrected, s.HasEndsDescendants = s.CorrectionID != 0, s.Corrected, s.EndsDescendants
-	s.HasDivergences = s.Divergences != 0
+	s.HasDivergences, s.HasCancelRequested = s.Divergences != 0, s.CancelRequested
+	s.HasRestarts, s.HasSkipped = s.Restarts != 0, s.Skipped != 0
 	x.stored = storedFields{}
 	if s != (wire.QueueStoredJob{}) {
 		x.stored.handle = unique.Make(s)
@@ -81,4 +82,18 @@ func (d *Details) Converged() *Details {
 	next := *d
 	next.Cause, next.ReasonBytes = NoCause, 0
 	return next.WithDivergences(0)
+}
+
+// CancelRequested reports whether the job has a graceful cancel.
+func (d *Details) CancelRequested() bool {
+	x := d.Extras()
+	return x.HasStored() && x.Stored().CancelRequested
+}
+
+// Restarts returns how often the job's flow has restarted.
+func (d *Details) Restarts() uint64 {
+	if x := d.Extras(); x.HasStored() {
+		return x.Stored().Restarts
+	}
+	return 0
 }

@@ -19,7 +19,7 @@ import (
 const ReadAhead = 64
 
 // Cache has small bodies that were read ahead or have just come, each in the place of its id. It needs no lock and is never stale: a body
-// does not change, and no id is used again while its family is loaded. An import can give two families the same id.
+// changes only at a restart, after which its job does not use the cache, and no id is used again while its family is loaded. An import can give two families the same id.
 type Cache [bounds.QueueCacheBodiesMax]atomic.Pointer[cached]
 
 type cached struct {
@@ -59,10 +59,11 @@ func (c *Cache) Forget(family uint32) {
 type Snapshot struct {
 	Job     *backlog.Job
 	Details *rows.Details
+	Size    uint16 // of its inline body
 }
 
 // SnapshotOf returns a job as it is now. The caller holds the lock.
-func SnapshotOf(j *backlog.Job) Snapshot { return Snapshot{j, j.Details} }
+func SnapshotOf(j *backlog.Job) Snapshot { return Snapshot{j, j.Details, j.Size} }
 
 // Name identifies the job in an error.
 func (x Snapshot) Name() string { return fmt.Sprintf("message %d", x.Job.ID) }
@@ -76,7 +77,7 @@ func (x Snapshot) missing(f *Family, key []byte, replaceable bool) error {
 	var explained bool
 	f.Do(func() {
 		changed := x.Job.State() == backlog.Settling || x.Job.Reviving() || x.Job.Details != x.Details
-		explained = x.Job.Erased() || replaceable && changed
+		explained = x.Job.Erased() || replaceable && changed || x.restarting()
 	})
 	if explained {
 		return nil
@@ -84,12 +85,20 @@ func (x Snapshot) missing(f *Family, key []byte, replaceable bool) error {
 	return f.Store.Corrupt(key)
 }
 
+// restarting reports whether a restart may have replaced the body since the snapshot, or may not have stored its own yet.
+// It needs the lock.
+func (x Snapshot) restarting() bool {
+	return x.Job.Restarts() > 0 && (x.Job.State() == backlog.Settling || x.Job.Details != x.Details)
+}
+
 // Body reads the body, followed by the headers.
 func (x Snapshot) Body(f *Family, ahead bool) (body []byte, found bool, err error) {
 	id := x.Job.ID
-	if body, found = f.Bodies.get(f.Number, id); !found && ahead {
-		readFrom(f, id)
-		body, found = f.Bodies.get(f.Number, id)
+	if x.Details.Restarts() == 0 {
+		if body, found = f.Bodies.get(f.Number, id); !found && ahead {
+			readFrom(f, id)
+			body, found = f.Bodies.get(f.Number, id)
+		}
 	}
 	if !found {
 		body, found, err = f.Store.Get(rows.BodyKey(f.Number, id))
@@ -97,8 +106,8 @@ func (x Snapshot) Body(f *Family, ahead bool) (body []byte, found bool, err erro
 	if !found && err == nil {
 		err = x.missing(f, rows.BodyKey(f.Number, id), false)
 	}
-	if found && len(body) < int(x.Job.Size) {
-		return nil, false, f.Store.Corrupt(rows.BodyKey(f.Number, id))
+	if found && len(body) != int(x.Size)+int(x.Details.HeaderBytes) {
+		return nil, false, x.missing(f, rows.BodyKey(f.Number, id), false)
 	}
 	return body, found, err
 }
@@ -130,7 +139,7 @@ func (x Snapshot) Read(f *Family, ahead bool) (c Content, found bool, err error)
 	if !found {
 		return c, false, err
 	}
-	body, headers, ok := rows.SplitBody(value, x.Job.Size, x.Details.HeaderBytes)
+	body, headers, ok := rows.SplitBody(value, x.Size, x.Details.HeaderBytes)
 	if !ok {
 		return c, false, f.Store.Corrupt(rows.BodyKey(f.Number, x.Job.ID))
 	}

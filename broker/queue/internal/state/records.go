@@ -52,6 +52,8 @@ func (f *Family) RecordOf(j *backlog.Job) *rows.Record {
 		r.Shortage = f.ExplainToSession(j.Queue, s)
 	}
 	r.SetParent(j.Extras().Parent, j.Extras().Depth)
+	r.CancelRequested, r.HasCancelRequested = j.CancelRequested(), j.CancelRequested()
+	r.Restarts, r.HasRestarts = j.Restarts(), j.Restarts() > 0
 	r.AwaitedStep, r.HasAwaitedStep = j.Awaits(), j.Awaits() != ""
 	if s := f.Flows.Node(j.ID).Step(j.Awaits()); s != nil && j.State() == backlog.Suspended {
 		r.ReadyAt, r.HasReadyAt = uint64(s.DeadlineMs), s.DeadlineMs != 0

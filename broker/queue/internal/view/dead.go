@@ -81,7 +81,7 @@ func deadLetter(x state.Snapshot, c state.Content) adminapi.DeadLetter {
 	return adminapi.DeadLetter{
 		Route: j.Queue.Route.Text(), ID: strconv.FormatUint(j.ID, 10), Attempts: d.Attempts, Reason: c.Reason,
 		DueAt: domain.FormatMs(j.DueMs), SentAt: domain.FormatMs(x.SentMs()), Body: base64.StdEncoding.EncodeToString(c.Body),
-		Headers: adminHeaders(c), Size: uint64(j.Size) + uint64(d.LargeBody),
+		Headers: adminHeaders(c), Size: uint64(x.Size) + uint64(d.LargeBody),
 		LargeBody: d.LargeBody > 0, HasAttachment: d.Attached, AttachmentSize: c.Files.Attachment.Size,
 		Priority: shownPriority(d.Priority), Group: d.Extras().Group, Unique: d.Extras().Unique,
 	}
