@@ -102,8 +102,10 @@ func customFlow(name string) flow {
 		return receive
 	case "queue.complete", "queue.retry", "queue.reject", "queue.snooze", "queue.release":
 		return settle
-	case "queue.extend", "queue.progress", "queue.await_step", "queue.fail_step":
+	case "queue.extend", "queue.progress", "queue.await_step", "queue.fail_step", "queue.restart":
 		return useReservation
+	case "queue.steps":
+		return readSteps
 	case "stream.append":
 		return appendRecords
 	case "kv.scan":

@@ -21,7 +21,8 @@ import (
 func SampleRequest(members []httpshape.Member, all bool) string {
 	var parts []string
 	for _, m := range members {
-		excluded := m.Name == "cursor" && hasMember(members, "from") || m.Name == "skip_removed" // by other members
+		excluded := m.Name == "cursor" && hasMember(members, "from") || m.Name == "skip_removed" || // by other members
+			m.Name == "receipt" && hasMember(members, "scope_token")
 		if !m.Fixed && (m.Required || all && !excluded) {
 			parts = append(parts, fmt.Sprintf("%q:%s", m.Name, sampleValue(&m, all)))
 		}
@@ -172,6 +173,9 @@ func TestBadInputNamesItsMemberAndIsNotSent(t *testing.T) {
 		{"queue.wait", queue + `"id":1,"wait":"1h"}`, "wait", "300s (http_wait_ms_max)"},
 		{"queue.complete", queue + `"receipt":"00"}`, "receipt", "queue.receive"},
 		{"queue.complete", queue + `"outcome":"reject"}`, "outcome", "unknown member"},
+		{"queue.steps", queue + `"id":1,"receipt":"00"}`, "receipt", "queue.receive"},
+		{"queue.steps", queue + `"id":1,"receipt":"` + strings.Repeat("0", 48) + `"}`, "receipt", "another job"},
+		{"queue.steps", queue + `"id":0,"scope_token":1,"receipt":"` + strings.Repeat("0", 48) + `"}`, "receipt", "scope_token"},
 		{"queue.peek", queue + `"state":0}`, "state", "one of ready, delayed"},
 		{"stream.append", `{"route":"stream://a/b/c","records":[` + half + "," + half + `]}`, "records", "commit.apply"},
 		{"commit.apply", `{"parts":[{"put":{},"send":{}}]}`, "parts[0]", "exactly one"},
