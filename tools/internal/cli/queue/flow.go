@@ -18,7 +18,7 @@ func stepObject(step fitz.QueueStep) map[string]any {
 	object := map[string]any{
 		"name": step.Name, "state": step.State, "awaited": step.Awaited, "timed_out": step.TimedOut,
 		"jobs": step.Jobs, "completed": step.Completed, "failed": step.Failed, "allow_failure": step.AllowFailure,
-		"closed": step.Closed,
+		"closed": step.Closed, "cancelled": step.Cancelled,
 	}
 	if f := step.Failure; f != nil {
 		object["failure"] = map[string]any{
@@ -57,12 +57,15 @@ func stepDetails(step fitz.QueueStep) string {
 	addIf(step.Failed > 0, fmt.Sprint(step.Failed, " failed"))
 	addIf(step.AllowFailure, "failures allowed")
 	addIf(len(step.Any) > 0, "for one of "+strings.Join(step.Any, ", "))
-	if f := step.Failure; f != nil {
+	switch f := step.Failure; {
+	case step.Cancelled:
+		details = append(details, "cancelled")
+	case f != nil:
 		details = append(details, "failed: "+strings.TrimPrefix(f.ErrorType+": "+f.Reason, ": "))
-		addIf(f.StillRunning, "its function was still running")
-	} else {
-		addIf(step.TimedOut, "timed out")
+	case step.TimedOut:
+		details = append(details, "timed out")
 	}
+	addIf(step.Failure != nil && step.Failure.StillRunning, "its function was still running")
 	addIf(step.State == fitz.QueueStepStateOpen && !step.Deadline.IsZero(), "until "+timeText(step.Deadline))
 	return strings.Join(details, ", ")
 }

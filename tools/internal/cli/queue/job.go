@@ -39,6 +39,7 @@ exit code 1.
 A waiting job has a line "waiting for" for each cause, with its end if that is known. A dead letter is superseded if
 ` + supersededMeans + `.
 A job in a flow also shows its parent, its steps and the first job that it waits for; see "fitz queue steps".
+Until it has finished, it also shows a request of "fitz queue cancel --graceful", and how often its flow has restarted.
 A finished job has its steps and failures only if its queue had --keep-history.
 A job that has failed shows its first failure and the latest four, each with its worker, causes and stack trace.
 The command needs await or write permission on the queue, and shows steps and failures only with consume permission.`
@@ -56,6 +57,11 @@ func (j *jobArgs) show(ctx context.Context, a *cli.App, queue *fitz.QueueClient,
 		f.Object["superseded"] = true
 		f.Line("superseded", supersededMeans+", so only a retry by ID requeues this one")
 	}
+	if r.CancelRequested {
+		f.Object["cancel_requested"] = true
+		f.Line("cancel", "requested, so the job ends as cancelled after its clean-up")
+	}
+	addIfSet(&f, "restarts", r.Restarts)
 	if r.State != fitz.QueueJobStateUnknown {
 		f.Add("attempts", r.Attempts)
 	}

@@ -145,6 +145,8 @@ func (c *searchCmd) unfinishedMatch(m adminapi.QueueMessage) match {
 	addIfSet(&f, "ready_at", m.ReadyAt)
 	addIfSet(&f, "awaited_step", m.AwaitedStep)
 	addIfSet(&f, "superseded", m.Superseded)
+	addIfSet(&f, "cancel_requested", m.CancelRequested)
+	addIfSet(&f, "restarts", m.Restarts)
 	headers := map[string]string{}
 	for _, h := range m.Headers {
 		headers[h.Name] = h.Value

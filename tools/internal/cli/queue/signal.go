@@ -27,7 +27,8 @@ type signalCmd struct {
 	Value    arg.Bytes        `arg:"" optional:"" help:"The value, or - for standard input. The default is empty."`
 	Encoding payload.Encoding `embed:""`
 	Next     bool             `xor:"kind" help:"Send another signal if the step has one or has timed out, for a flow that waits several times under this name."`
-	Key      arg.Bytes        `placeholder:"KEY" help:"With --next, an idempotency key. A signal with the same name and key is sent only once."`
+	Exact    bool             `xor:"kind" help:"Answer only the wait with this very name, and fail if it has ended. The signal does not outlast a restart of the flow."`
+	Key      arg.Bytes        `placeholder:"KEY" help:"With --next or --exact, an idempotency key. A signal with the same name and key is sent only once."`
 	Replace  bool             `xor:"kind" help:"Correct the step's value, or give a value to a step that has failed, through the admin interface."`
 	Admin    cli.AdminFlags   `embed:""`
 }
@@ -44,6 +45,9 @@ exist. --json prints the stored value. The command needs consume permission on t
 With --next the signal goes to the first of the steps NAME, NAME#2, NAME#3 and so on that is still open, and the
 command prints that step. It is safe to repeat only with --key.
 
+With --exact the signal answers one wait, such as approval-7 or approval#2. The command fails with queue.wait_ended if that
+wait has timed out, was cancelled or has another signal. It too is safe to repeat only with --key.
+
 --replace corrects a value that the handler cannot use, or a stored failure, unless the job is running. Finished steps
 do not run again. Retry the job afterwards if it is a dead letter. ` + cli.AdminTokenHelp
 }
@@ -55,8 +59,8 @@ func (c *signalCmd) Run(a *cli.App) error {
 	if err := cmp.Or(arg.CheckRoute(&route.Queue, c.Route), err, keyErr); err != nil {
 		return err
 	}
-	if c.Key.Given && !c.Next {
-		return cli.Usage("--key needs --next")
+	if c.Key.Given && !c.Next && !c.Exact {
+		return cli.Usage("--key needs --next or --exact")
 	}
 	most := bounds.QueueValueBytesMax
 	if c.Replace {
@@ -72,8 +76,8 @@ func (c *signalCmd) Run(a *cli.App) error {
 	if c.Replace {
 		return c.replace(a, name, value)
 	}
-	if c.Next {
-		return c.sendNext(a, name, key, value)
+	if c.Next || c.Exact {
+		return c.send(a, name, key, value)
 	}
 	return a.RunChange(func(ctx context.Context, client *fitz.Client) error {
 		stored, err := client.Queue().SetStep(ctx, c.Route, c.ID, name, value, nil)
@@ -98,10 +102,10 @@ func (c *signalCmd) Run(a *cli.App) error {
 	})
 }
 
-// sendNext sends a signal to the job's next wait with the name.
-func (c *signalCmd) sendNext(a *cli.App, name, key string, value []byte) error {
+// send sends a signal to the job's next wait with the name, or with --exact to that very wait.
+func (c *signalCmd) send(a *cli.App, name, key string, value []byte) error {
 	return a.RunChange(func(ctx context.Context, client *fitz.Client) error {
-		receipt, err := client.Queue().Signal(ctx, c.Route, c.ID, name, value, &fitz.QueueSignalOptions{Key: key})
+		receipt, err := client.Queue().Signal(ctx, c.Route, c.ID, name, value, &fitz.QueueSignalOptions{Key: key, Exact: c.Exact})
 		if err != nil {
 			return err
 		}

@@ -25,7 +25,8 @@ type stepsCmd struct {
 // Help is the long help text.
 func (*stepsCmd) Help() string {
 	return `A step holds a value, from a checkpoint or a signal, a failure, or a list of jobs. Its state is open, done or broken,
-which means that one of its jobs is a dead letter or was cancelled. With a name, --raw prints only the step's value.
+which means that one of its jobs is a dead letter or was cancelled. The details say "cancelled" for the step at which a
+graceful cancel has reached the flow. With a name, --raw prints only the step's value.
 
 A finished job has its steps only if its queue had --keep-history, and as long as its record. The exit code is 1 if the job
 has finished without them or does not exist, if it has no step with the name, or with --raw if the step has no value.
