@@ -519,6 +519,22 @@ paths:
       - {status: 200, type: changed, doc: "The change is synced to disk. The count leaves out the jobs that died of those dead letters.", example: {count: 1, bytes: 120}}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes. Some of the jobs may have been retried.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_flow_cancel:
+    path: /v1/queues/flow/cancel
+    handler: queue
+    audit: deletion
+    guarded: true
+    changes: true
+    doc: "Requests a graceful cancel of a job: its children and then its flow run their clean-up, and the job ends as cancelled. A waiting job whose flow has not begun is cancelled at once, and a dead letter is requeued. A second request changes nothing."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The tenant number, starting at 1."}
+      - {name: route, type: route, required: true, example: "queue://shop/jobs/mail", doc: "The job's queue."}
+      - {name: id, type: u64, required: true, example: "3", doc: "The job's ID."}
+    answers:
+      - {status: 200, type: changed, doc: "The request is synced to disk. The count is 1.", example: {count: 1, bytes: 120}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 409, type: failure, doc: "Nothing was stored: the job has finished or does not exist, or it is a dead letter and another job has its unique key.", example: {error: {code: cancel.rejected, message: "message not found"}}}
+      - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_rerun:
     path: /v1/queues/rerun
     handler: queue
@@ -1423,6 +1439,8 @@ types:
       - {name: expires_at, type: string, optional: true, doc: "When an unfinished job expires, RFC 3339."}
       - {name: waits, type: list<job_wait>, optional: true, doc: "Every cause for which it waits."}
       - {name: superseded, type: bool, optional: true, doc: "True if it is a dead letter, and a newer job with its unique key has completed."}
+      - {name: cancel_requested, type: bool, optional: true, doc: "True if it is unfinished or a dead letter, and a graceful cancel was requested."}
+      - {name: restarts, type: u64, optional: true, doc: "How often its flow has restarted, while it is unfinished or a dead letter."}
       - {name: history_kept, type: bool, optional: true, doc: "True if it has finished, and keep_history has kept its body, failures and steps."}
       - {name: history_dropped, type: bool, optional: true, doc: "True if its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body."}
       - {name: size, type: u64, optional: true, doc: "Bytes of its body. Only /v1/queues/job has this member and the next four, and only with history_kept."}
@@ -1470,6 +1488,8 @@ types:
       - {name: awaited_step, type: string, optional: true, doc: "The step that it waits for, or died of."}
       - {name: failing, type: bool, optional: true, doc: "True if it is delayed because it waits for its next attempt after a failure."}
       - {name: diverged, type: bool, optional: true, doc: "True if it is delayed because its last run has diverged from its journal."}
+      - {name: cancel_requested, type: bool, optional: true, doc: "True if it is unfinished or a dead letter, and a graceful cancel was requested."}
+      - {name: restarts, type: u64, optional: true, doc: "How often its flow has restarted, while it is unfinished or a dead letter."}
       - {name: died_of_step, type: bool, optional: true, doc: "True if it is dead because that step is broken."}
       - {name: cause, type: bool, optional: true, doc: "True for the first five dead and the first five cancelled jobs that break the flow."}
       - {name: history_kept, type: bool, optional: true, doc: "True if the requested job has finished, and keep_history has kept this one."}
@@ -1492,6 +1512,7 @@ types:
       - {name: timed_out, type: bool, optional: true, doc: "True if its deadline has ended it."}
       - {name: has_value, type: bool, optional: true, doc: "True if a checkpoint or a signal has given it a value."}
       - {name: has_failure, type: bool, optional: true, doc: "True if its function has failed, and the handler has acted on that."}
+      - {name: cancelled, type: bool, optional: true, doc: "True if a graceful cancel has ended it."}
       - {name: any, type: list<string>, optional: true, doc: "The steps of which it waits for one."}
       - {name: children, type: bool, optional: true, doc: "True if its jobs are children, and not named by after."}
       - {name: allow_failure, type: bool, optional: true, doc: "True if dead and cancelled jobs count as ended."}
@@ -1887,6 +1908,8 @@ types:
       - {name: awaited_step, type: string, optional: true, doc: "The step that it waits for, or died of."}
       - {name: waits, type: list<job_wait>, optional: true, doc: "Every cause for which it waits."}
       - {name: superseded, type: bool, optional: true, doc: "True if it is a dead letter, and a newer job with its unique key has completed."}
+      - {name: cancel_requested, type: bool, optional: true, doc: "True if it is unfinished or a dead letter, and a graceful cancel was requested."}
+      - {name: restarts, type: u64, optional: true, doc: "How often its flow has restarted, while it is unfinished or a dead letter."}
   job_wait:
     doc: One cause for which a job waits.
     fields:

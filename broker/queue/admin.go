@@ -201,6 +201,28 @@ func (o operator) QueueFlowRetry(ctx context.Context, p *admindispatch.QueueFlow
 	return total, nil
 }
 
+// QueueFlowCancel requests a graceful cancel of a job.
+func (o operator) QueueFlowCancel(ctx context.Context, p *admindispatch.QueueFlowCancel) (adminapi.Changed, error) {
+	changed := adminapi.Changed{Count: 1}
+	rejection, err := o.domain.act(ctx, p.Family, func(f *family) (change, *domain.Rejection) {
+		j := f.Jobs.Find(p.Route, p.ID)
+		if j == nil || j.Erased() {
+			return change{}, reject(wire.CodeQueueMessageNotFound, wire.TextMessageNotFound)
+		}
+		changed.Bytes = j.BodySize()
+		return f.cancelGracefully(j)
+	})
+	switch {
+	case err != nil:
+		return adminapi.Changed{}, err
+	case rejection == nil:
+		return changed, nil
+	case rejection.Code == wire.CodeQueueFull:
+		return adminapi.Changed{}, errors.New(rejection.Text)
+	}
+	return adminapi.Changed{}, &admindispatch.Rejection{Status: statusConflict, Code: "cancel.rejected", Err: errors.New(rejection.Text)}
+}
+
 // QueueFreeSlots frees held slots.
 func (o operator) QueueFreeSlots(ctx context.Context, p *admindispatch.QueueFreeSlots) (adminapi.Changed, error) {
 	return o.domain.freeSlots(ctx, p.Family, p.Route, p.Ids.Has)

@@ -410,7 +410,7 @@ var dataPaths = []string{
 	settings.AdminPathQueuePause, settings.AdminPathQueueStoppedGroups, settings.AdminPathQueueResume,
 	settings.AdminPathQueueLargestGroups, settings.AdminPathQueueSearch,
 	settings.AdminPathQueueSignal, settings.AdminPathQueueFlow, settings.AdminPathQueueFlowRetry, settings.AdminPathQueueDemand,
-	settings.AdminPathQueueFailures, settings.AdminPathQueueRerun,
+	settings.AdminPathQueueFailures, settings.AdminPathQueueRerun, settings.AdminPathQueueFlowCancel,
 }
 
 // checkData asks each of them with the examples of its parameters: a broker with one of everything, and one without a store.
@@ -467,6 +467,15 @@ func (d *described) checkData() {
 			query.Set("route", "queue://acme/jobs/finished")
 			d.check(path, ask(filled, method, path, query, http.StatusConflict), false)
 			query.Set("id", fmt.Sprint(storeHistory(t, filled, query.Get("route"))))
+		}
+		if path == settings.AdminPathQueueFlowCancel {
+			query.Set("route", "queue://acme/jobs/cancelled")
+			d.check(path, ask(filled, method, path, query, http.StatusConflict), false)
+			id, err := connectSDK(t, filled).Queue().Send(t.Context(), query.Get("route"), []byte("order"), nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			query.Set("id", fmt.Sprint(id))
 		}
 		d.check(path, ask(filled, method, path, query, http.StatusOK), false)
 		d.check(path, ask(without, method, path, query, http.StatusServiceUnavailable), false)

@@ -1618,7 +1618,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0x92cbc7582a39a5b6n;
+var specFingerprint = 0x35fa66b0e13305fcn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -7291,6 +7291,7 @@ var deadRetryPath = "/v1/queues/dead/retry";
 var queueFailuresPath = "/v1/queues/failures";
 var queueFinishedPath = "/v1/queues/finished";
 var queueFlowPath = "/v1/queues/flow";
+var queueFlowCancelPath = "/v1/queues/flow/cancel";
 var queueFlowRetryPath = "/v1/queues/flow/retry";
 var queueFreeSlotsPath = "/v1/queues/free";
 var queueGroupsPath = "/v1/queues/groups";
@@ -9195,6 +9196,7 @@ var tones2 = {
   blocked: "wait",
   suspended: "plain",
   running: "busy",
+  cancelling: "wait",
   dead: "bad",
   superseded: "plain",
   completed: "good",
@@ -9207,6 +9209,7 @@ function stateBadge(state) {
   return badge(tones2[stateWord(state)], stateWord(state));
 }
 var supersededMeans = "A newer job with its unique key has completed, so its work is probably done.";
+var cancellingMeans = "The job ends as cancelled once its children and its flow have cleaned up.";
 var troubles = {
   failing: "It waits for its next attempt after a failure.",
   diverged: "Its last run has not repeated its flow's earlier calls. It waits for a rollback or corrected code."
@@ -9216,11 +9219,13 @@ function troubleOf({ failing, diverged, waits = [] }) {
   return failing ?? waits.some(({ cause }) => cause === "backoff") ? "failing" : void 0;
 }
 function jobBadge(job) {
-  const { state, awaited_step, superseded } = job;
+  const { state, awaited_step, superseded, cancel_requested } = job;
   if (superseded)
     return Object.assign(badge(tones2.superseded, "superseded"), { title: `A dead letter. ${supersededMeans}` });
   const trouble2 = troubleOf(job);
   if (trouble2) return Object.assign(badge(tones2[trouble2], trouble2), { title: troubles[trouble2] });
+  if (cancel_requested && state !== "dead")
+    return Object.assign(badge(tones2.cancelling, "cancelling"), { title: cancellingMeans });
   return state === "blocked" && awaited_step ? badge(tones2.suspended, "suspended") : stateBadge(state);
 }
 
@@ -9246,6 +9251,12 @@ function failedJobLine(shown, job) {
   const why = job.state === "cancelled" ? "It cannot be retried, so the jobs that need it cannot resume." : printable2(error.slice(0, errorShown)) + (error.length > errorShown ? "\u2026" : "");
   return element("p", {}, jobBadge(job), " ", jobAnchor(shown, job), why && `: ${why}`);
 }
+function lifeFacts({ cancel_requested, restarts }) {
+  const facts = [];
+  if (cancel_requested) facts.push(["Cancel", `Requested. ${cancellingMeans}`]);
+  if (restarts) facts.push(["Restarts", count(restarts)]);
+  return facts;
+}
 function queueName({ route }) {
   return printable2(route.replace("queue://", ""));
 }
@@ -9259,8 +9270,10 @@ function stepText({
   timed_out,
   has_value,
   has_failure,
+  cancelled: cancelled2,
   any
 }) {
+  if (cancelled2) return "was cancelled";
   if (has_failure) return "has failed";
   const ends = state === "open" && deadline ? `ends ${relative(Date.parse(deadline))}` : "";
   if (job_count > 0) {
@@ -9273,11 +9286,15 @@ function stepText({
   if (timed_out) return "its time has passed";
   return has_value ? "has a value" : "has no jobs";
 }
+function stepLook({ state, has_failure, cancelled: cancelled2 }) {
+  if (cancelled2) return "cancelled";
+  return has_failure ? "broken" : state;
+}
 function stepAnchor(shown, job, step) {
   const [name, text] = [printable2(step.name), stepText(step)];
   const current = job === shown.chosen && step.name === shown.step;
   const href = flowLink(shown, job, current ? "" : step.name);
-  const state = step.has_failure ? "broken" : step.state;
+  const state = stepLook(step);
   return element(
     "a",
     { class: "flow-step", href, title: `${name}: ${text}`, "data-state": state, "aria-current": String(current) },
@@ -9337,9 +9354,18 @@ var cancel2 = {
   path: queueCancelPath,
   verb: "Cancel %",
   done: "Cancelled %",
-  effect: "A cancelled job is removed for good, unless a worker has taken it by then. Its children are cancelled too.",
+  effect: "A cancelled job is removed for good, unless a worker has taken it by then. Its children are cancelled too. This runs no code, so a flow does not clean up.",
   destroys: true
 };
+var cancelGracefully = {
+  path: queueFlowCancelPath,
+  verb: "Cancel % and clean up",
+  done: "Requested the cancel of %",
+  effect: "A worker runs the clean-up of the job's children and then its own, and the job ends as cancelled. This cannot be undone.",
+  destroys: true,
+  uncounted: true
+};
+var cancelLabel = "Cancel and clean up";
 var runNow = {
   path: queueRunNowPath,
   verb: "Run % now",
@@ -9456,6 +9482,19 @@ var FlowActions = class {
     if (!this.shown?.chosen.history_kept) return "";
     return button("Run again", () => this.shown && void this.#rerun(this.shown));
   }
+  /** Returns the button, or the empty string if the chosen job has ended or has a cancel request. */
+  cancelButton() {
+    if (this.shown === void 0 || !inQueue(this.shown.chosen) || this.shown.chosen.cancel_requested) return "";
+    return button(cancelLabel, () => this.shown && void this.#cancel(this.shown), "danger");
+  }
+  #cancel(shown) {
+    const { route, id } = shown.chosen;
+    const { path, verb, effect, destroys } = cancelGracefully;
+    return this.#change(shown, { verb: phrase(verb, `job ${id}`), text: effect, destroys }, async () => {
+      const changed2 = await this.#connection.change(path, { id, family: shown.family, route });
+      return report(cancelGracefully, `job ${id}`, changed2);
+    });
+  }
   #rerun(shown) {
     const { route, id } = shown.chosen;
     const text = "This sends a new job with the same body and headers. Every step runs again, and repeats its effects.";
@@ -9505,7 +9544,7 @@ var FlowActions = class {
   }
   async #change({ family, chosen }, question, make) {
     const text = `${printable2(chosen.route)}, tenant ${tenantText(family)}. ${question.text}`;
-    if (!await confirm2({ ...question, title: `${question.verb}?`, text, destroys: false })) return;
+    if (!await confirm2({ destroys: false, ...question, title: `${question.verb}?`, text })) return;
     try {
       const result = await make();
       toast(element("span", {}, `Tenant ${tenantText(family)}: `, result), typeof result !== "string");
@@ -9861,7 +9900,7 @@ function jobBox(shown, job) {
     { class: "flow-job", href, title: printable2(`${job.route}#${job.id}`) },
     element("b", {}, `Job ${job.id}`),
     jobBadge(job),
-    element("small", {}, queueName(job))
+    element("small", {}, job.restarts ? `${counted(job.restarts, "restart")}, ` : "", queueName(job))
   );
   const rows = job.steps.map((step) => stepAnchor(shown, job, step));
   if (job.step_count > rows.length)
@@ -9973,14 +10012,16 @@ function endOf({ flow: flow2 }, step) {
   );
   return ends.length > 0 && ends.length === step.job_count ? Math.max(...ends, Date.parse(step.created_at ?? "")) : void 0;
 }
+var stepTones = { open: "wait", done: "good", broken: "bad", cancelled: "plain" };
 function stepEvent(shown, step, at) {
   const current = step.name === shown.step;
   const href = flowLink(shown, shown.chosen, current ? "" : step.name);
-  const said = step.failure ? printable2(step.failure) : code(step.value, step.value_size) || stepText(step);
+  const failure2 = step.cancelled ? "" : printable2(step.failure ?? "");
+  const said = failure2 || code(step.value, step.value_size) || stepText(step);
   return {
     at,
     endMs: endOf(shown, step),
-    look: step.has_failure || step.state === "broken" ? "bad" : step.state === "open" ? "wait" : "good",
+    look: stepTones[stepLook(step)],
     title: element("a", { href, "aria-current": String(current) }, printable2(step.name)),
     details: [element("p", {}, said), ...stepJobs(shown, step)]
   };
@@ -10141,7 +10182,7 @@ var FlowView = class extends View {
     const { chosen, flow: flow2 } = shown;
     const step = chosen.steps.find(({ name }) => name === shown.step);
     const open2 = element("a", { href: queueLink(shown, chosen) }, "Open in its queue");
-    const actions = inQueue(chosen) ? [this.#actions.runNowButton(), this.#actions.signalButton(), open2] : [this.#actions.rerunButton(), chosen.history_kept ? open2 : ""];
+    const actions = inQueue(chosen) ? [this.#actions.runNowButton(), this.#actions.signalButton(), this.#actions.cancelButton(), open2] : [this.#actions.rerunButton(), chosen.history_kept ? open2 : ""];
     const value = valueParts("Value", flow2.value ?? "", flow2.value_size, "fitz queue steps --raw");
     return {
       title: `Job ${chosen.id}`,
@@ -10150,6 +10191,7 @@ var FlowView = class extends View {
       error: inQueue(chosen) ? chosen.last_error ?? "" : "",
       facts: [
         ["Queue", chosen.route],
+        ...lifeFacts(chosen),
         ...relations(shown),
         ...step ? [["Step", step.name]] : [],
         ...step?.has_failure ? [["Failure", flow2.failure ?? ""]] : [],
@@ -10671,7 +10713,7 @@ var jobs = (selection) => ({
       name: "job-state",
       title: "State",
       width: "6.2rem",
-      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded} ${troubleOf(item)}`,
+      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded} ${item.cancel_requested} ${troubleOf(item)}`,
       draw: (_, { item }) => [jobBadge(item)]
     },
     { name: "at", title: "Sent", width: "4.2rem", value: ({ item }) => instant(Date.parse(item.sent_at)) },
@@ -10870,6 +10912,7 @@ var JobsView = class extends ContentView {
     const facts = [
       ["Sent", moment(job.sent_at)],
       ["Failed attempts", count(job.attempts)],
+      ...lifeFacts(job),
       ...optionFacts(job),
       ...payloadFacts("Body", job)
     ];
@@ -10898,13 +10941,17 @@ var JobsView = class extends ContentView {
       contents: job.corrupt ? {} : bodyContent("Body", job.body, job)
     };
   }
-  #actions({ id, state, group, held_slot, superseded }) {
+  #actions({ id, state, group, held_slot, superseded, in_flow, restarts, cancel_requested }) {
     const actions = offers[state].map((offered) => {
       const change = superseded && offered === retry ? retrySuperseded : offered;
       const run = () => void this.#change(change, `job ${id}`, { ids: id });
       const look = change === makeDead || superseded ? "" : "primary";
       return button(phrase(change.verb, "job"), run, change.destroys ? "danger" : look);
     });
+    if ((in_flow || restarts) && !cancel_requested) {
+      const run = () => void this.#change(cancelGracefully, `job ${id}`, { id });
+      actions.push(button(cancelLabel, run, "danger"));
+    }
     if (held_slot) actions.push(this.#freeButton(id));
     if (group && state !== "dead")
       actions.push(button("Pause group", () => void this.#changeGroup(pause2, group)));
@@ -10942,6 +10989,7 @@ var JobsView = class extends ContentView {
       const facts = [
         ["Sent", moment(last.sent_at)],
         ["Failed attempts", count(job.attempts)],
+        ...lifeFacts(job),
         ...optionFacts(last)
       ];
       const waits = job.waits?.length ? ` It waits for ${waitsText(job.waits)}.` : "";

@@ -150,3 +150,37 @@ test('a diverged job names its steps as text, and says what to do', async (t) =>
   await eventually(text(page, '.breakage p'), /^diverged job 1 in .*"<b>approval"/);
   await eventually(text(page, '#flow .inspector'), /--forget-journal/);
 });
+
+test('an operator cancels a flow that has restarted, and sees it clean up', async (t) => {
+  const world = await startOpen(t);
+  const client = await world.client();
+  const jobs = queue(client);
+  await jobs.send(mail, 'January');
+  const [january] = await jobs.receive(mail, taking);
+  const restart = { route: mail, message_id: 1, token: String(january?.reservationToken), body: 'February' };
+  world.fitz('request', 'queue.restart', JSON.stringify(restart));
+  await suspend(client, mail, (flow) => flow.wait('stop'));
+  await jobs.send(mail, 'other');
+  await suspend(client, mail, (flow) => flow.wait('stop'));
+
+  const page = await world.open(browser, `#/jobs?route=${mail}`);
+  await unlock(page);
+  await eventually(text(page, '#jobs .inspector'), /Restarts\s+1/);
+  await press(page, 'Cancel job');
+  await eventually(text(page, 'dialog[open]'), /This runs no code/);
+  await page.keyboard.press('Escape');
+  await change(page, 'Cancel and clean up', 'Cancel job 1 and clean up?');
+  await eventually(() => rows(page, '#jobs', 'id', 'job-state'), ['1 cancelling', '2 suspended']);
+  await eventually(text(page, '#jobs .inspector'), /Cancel\s+Requested.*stop\s+was cancelled/s);
+  await follow(page, 'Show the flow');
+  await eventually(text(page, '.flow-job'), /^Job 1\s+cancelling\s+1 restart, acme/);
+  await eventually(text(page, '#flow .flow-step[data-state=cancelled]'), /^stop\s+was cancelled/);
+  assert.equal(await page.getByRole('button', { name: 'Cancel and clean up' }).count(), 0);
+  await expectAccessibleTwice(page);
+
+  await page.evaluate((hash) => location.assign(hash), `#/flow?route=${mail}&id=2&show=timeline`);
+  await change(page, 'Cancel and clean up', 'Cancel job 2 and clean up?');
+  await eventually(text(page, '.timeline'), /stop.*was cancelled/s);
+  const cancels = [1, 2].map((id) => `/v1/queues/flow/cancel?id=${id}&family=1&route=${mail}`);
+  assert.deepEqual(world.changes.splice(0), cancels);
+});

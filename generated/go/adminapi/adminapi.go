@@ -677,6 +677,10 @@ type QueueJob struct {
 	Waits []JobWait `json:"waits,omitempty"`
 	// True if it is a dead letter, and a newer job with its unique key has completed.
 	Superseded bool `json:"superseded,omitempty"`
+	// True if it is unfinished or a dead letter, and a graceful cancel was requested.
+	CancelRequested bool `json:"cancel_requested,omitempty"`
+	// How often its flow has restarted, while it is unfinished or a dead letter.
+	Restarts uint64 `json:"restarts,omitempty"`
 	// True if it has finished, and keep_history has kept its body, failures and steps.
 	HistoryKept bool `json:"history_kept,omitempty"`
 	// True if its queue has keep_history, but storage was nearly full when it finished, or a salvage has lost its body.
@@ -776,6 +780,10 @@ type FlowJob struct {
 	Failing bool `json:"failing,omitempty"`
 	// True if it is delayed because its last run has diverged from its journal.
 	Diverged bool `json:"diverged,omitempty"`
+	// True if it is unfinished or a dead letter, and a graceful cancel was requested.
+	CancelRequested bool `json:"cancel_requested,omitempty"`
+	// How often its flow has restarted, while it is unfinished or a dead letter.
+	Restarts uint64 `json:"restarts,omitempty"`
 	// True if it is dead because that step is broken.
 	DiedOfStep bool `json:"died_of_step,omitempty"`
 	// True for the first five dead and the first five cancelled jobs that break the flow.
@@ -831,6 +839,8 @@ type FlowStep struct {
 	HasValue bool `json:"has_value,omitempty"`
 	// True if its function has failed, and the handler has acted on that.
 	HasFailure bool `json:"has_failure,omitempty"`
+	// True if a graceful cancel has ended it.
+	Cancelled bool `json:"cancelled,omitempty"`
 	// The steps of which it waits for one.
 	Any []string `json:"any,omitempty"`
 	// True if its jobs are children, and not named by after.
@@ -1637,6 +1647,10 @@ type QueueMessage struct {
 	Waits []JobWait `json:"waits,omitempty"`
 	// True if it is a dead letter, and a newer job with its unique key has completed.
 	Superseded bool `json:"superseded,omitempty"`
+	// True if it is unfinished or a dead letter, and a graceful cancel was requested.
+	CancelRequested bool `json:"cancel_requested,omitempty"`
+	// How often its flow has restarted, while it is unfinished or a dead letter.
+	Restarts uint64 `json:"restarts,omitempty"`
 }
 
 // Values of state of queue_message.

@@ -385,6 +385,20 @@ func (p *QueueFlowRetry) Parse(q Query) {
 	p.ID = q.Number("id", 0, 1<<64-1)
 }
 
+// QueueFlowCancel are the parameters of /v1/queues/flow/cancel.
+type QueueFlowCancel struct {
+	Family uint32
+	Route  pattern.Route
+	ID     uint64
+}
+
+// Parse reads them from a request.
+func (p *QueueFlowCancel) Parse(q Query) {
+	p.Family = uint32(q.Number("family", 1, 1<<32-1))
+	p.Route = q.Route("route", &routeGrammar.Queue)
+	p.ID = q.Number("id", 0, 1<<64-1)
+}
+
 // QueueRerun are the parameters of /v1/queues/rerun.
 type QueueRerun struct {
 	Family uint32
@@ -683,6 +697,8 @@ type QueueHandler interface {
 	QueueFlow(ctx context.Context, p *QueueFlow) (adminapi.Flow, error)
 	// QueueFlowRetry serves /v1/queues/flow/retry.
 	QueueFlowRetry(ctx context.Context, p *QueueFlowRetry) (adminapi.Changed, error)
+	// QueueFlowCancel serves /v1/queues/flow/cancel.
+	QueueFlowCancel(ctx context.Context, p *QueueFlowCancel) (adminapi.Changed, error)
 	// QueueRerun serves /v1/queues/rerun.
 	QueueRerun(ctx context.Context, p *QueueRerun) (adminapi.Changed, error)
 	// QueueSignal serves /v1/queues/signal.

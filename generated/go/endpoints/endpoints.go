@@ -334,7 +334,7 @@ var All = []httpshape.Endpoint{
 		{Name: "duplicate", Kind: "bool", Path: "Duplicate", Required: true},
 		{Name: "timed_out", Kind: "bool", Path: "TimedOut", Required: true},
 	}},
-	{Name: "queue.steps", Type: 237, ReadOnly: true, Request: []httpshape.Member{
+	{Name: "queue.steps", Type: 237, ReadOnly: true, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "id", Kind: "long", Path: "MessageID", Required: true, Max: 18446744073709551615},
 		{Name: "name", Kind: "string", Path: "Name?", Max: 128, Limit: "queue_step_name_bytes_max"},
@@ -343,6 +343,7 @@ var All = []httpshape.Endpoint{
 		{Name: "omit_values", Kind: "bool", Path: "OmitValues?"},
 		{Name: "scope_token", Kind: "long", Path: "ScopeToken?", Max: 18446744073709551615},
 		{Name: "shield", Kind: "bool", Path: "Shield?"},
+		{Name: "receipt", Kind: "string", Path: "Receipt"},
 		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "next", Kind: "string", Path: "Next?"},

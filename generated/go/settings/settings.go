@@ -63,6 +63,7 @@ const (
 	AdminPathQueueResume         = "/v1/queues/resume"         // ends the pause of a queue or a group, also one that a worker has asked for. Resuming a queue leaves its groups paused
 	AdminPathQueueFlow           = "/v1/queues/flow"           // the flow that a job belongs to: the jobs that are linked to it by steps. It examines up to 50,000 jobs, steps and links, failures first, and lists up to 200 jobs. A flow that changes meanwhile is not shown at one moment. A finished job has its steps if its queue has keep_history
 	AdminPathQueueFlowRetry      = "/v1/queues/flow/retry"     // retries the dead letters that break a job's flow, in all its queues. The jobs that died of them then wait again. It leaves failures below a step that allows them or has timed out. If the flow is partial, repeat it until the count is 0
+	AdminPathQueueFlowCancel     = "/v1/queues/flow/cancel"    // requests a graceful cancel of a job: its children and then its flow run their clean-up, and the job ends as cancelled. A waiting job whose flow has not begun is cancelled at once, and a dead letter is requeued. A second request changes nothing
 	AdminPathQueueRerun          = "/v1/queues/rerun"          // sends a completed or cancelled job again, as a new job. Its queue must have had keep_history. Every step runs again
 	AdminPathQueueSignal         = "/v1/queues/signal"         // gives a step of a job its value, and wakes the job if it waits for that step
 	AdminPathQueueSend           = "/v1/queues/send"           // sends one job to a queue, with the limits that apply to a client's send
@@ -158,6 +159,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/queues/resume":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "policy_change", Parameters: []string{"family", "route", "group"}},
 	"/v1/queues/flow":           {Guarded: true, Role: AdminRoleOperator, Audit: "read", Parameters: []string{"family", "route", "id", "step", "values"}},
 	"/v1/queues/flow/retry":     {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id"}},
+	"/v1/queues/flow/cancel":    {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "deletion", Parameters: []string{"family", "route", "id"}},
 	"/v1/queues/rerun":          {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id", "key"}},
 	"/v1/queues/signal":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route", "id", "step", "replace"}},
 	"/v1/queues/send":           {Guarded: true, Changes: true, Role: AdminRoleOperator, Audit: "change", Parameters: []string{"family", "route"}},

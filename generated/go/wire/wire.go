@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0x92cbc7582a39a5b6
+	SpecFingerprint uint64 = 0x35fa66b0e13305fc
 	HelloVersion           = 1
 )
 

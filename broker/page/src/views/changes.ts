@@ -46,9 +46,20 @@ export const cancel: Change = {
   path: admin.queueCancelPath,
   verb: 'Cancel %',
   done: 'Cancelled %',
-  effect: 'A cancelled job is removed for good, unless a worker has taken it by then. Its children are cancelled too.',
+  effect:
+    'A cancelled job is removed for good, unless a worker has taken it by then. Its children are cancelled too. This runs no code, so a flow does not clean up.',
   destroys: true,
 };
+export const cancelGracefully: Change = {
+  path: admin.queueFlowCancelPath,
+  verb: 'Cancel % and clean up',
+  done: 'Requested the cancel of %',
+  effect:
+    "A worker runs the clean-up of the job's children and then its own, and the job ends as cancelled. This cannot be undone.",
+  destroys: true,
+  uncounted: true,
+};
+export const cancelLabel = 'Cancel and clean up';
 export const runNow: Change = {
   path: admin.queueRunNowPath,
   verb: 'Run % now',

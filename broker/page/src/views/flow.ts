@@ -8,7 +8,7 @@ import { valueParts } from '../payload.js';
 import { View } from '../view.js';
 import { FailureSection } from './failures.js';
 import { FlowActions } from './flow_actions.js';
-import { failedJobLine, historyNeeds, inQueue, queueLink, type Shown } from './flow_parts.js';
+import { failedJobLine, historyNeeds, inQueue, lifeFacts, queueLink, type Shown } from './flow_parts.js';
 import { drawPicture, revealChosen } from './flow_picture.js';
 import { relations } from './flow_section.js';
 import { jobBadge } from './states.js';
@@ -136,7 +136,7 @@ export class FlowView extends View {
     const step = chosen.steps.find(({ name }) => name === shown.step);
     const open = element('a', { href: queueLink(shown, chosen) }, 'Open in its queue');
     const actions = inQueue(chosen)
-      ? [this.#actions.runNowButton(), this.#actions.signalButton(), open]
+      ? [this.#actions.runNowButton(), this.#actions.signalButton(), this.#actions.cancelButton(), open]
       : [this.#actions.rerunButton(), chosen.history_kept ? open : ''];
     const value = valueParts('Value', flow.value ?? '', flow.value_size, 'fitz queue steps --raw');
     return {
@@ -146,6 +146,7 @@ export class FlowView extends View {
       error: inQueue(chosen) ? (chosen.last_error ?? '') : '',
       facts: [
         ['Queue', chosen.route],
+        ...lifeFacts(chosen),
         ...relations(shown),
         ...(step ? [['Step', step.name] as const] : []),
         ...(step?.has_failure ? [['Failure', flow.failure ?? ''] as const] : []),

@@ -5,7 +5,7 @@ import { button, element, toast } from '../dom.js';
 import { counted, explain, printable } from '../format.js';
 import * as admin from '../gen/admin.js';
 import { tenantText } from '../tenant_names.js';
-import { report, retry, runNow } from './changes.js';
+import { cancelGracefully, cancelLabel, phrase, report, retry, runNow } from './changes.js';
 import { flowLink, inQueue, type Shown } from './flow_parts.js';
 
 export class FlowActions {
@@ -53,6 +53,21 @@ export class FlowActions {
   rerunButton(): HTMLElement | string {
     if (!this.shown?.chosen.history_kept) return '';
     return button('Run again', () => this.shown && void this.#rerun(this.shown));
+  }
+
+  /** Returns the button, or the empty string if the chosen job has ended or has a cancel request. */
+  cancelButton(): HTMLElement | string {
+    if (this.shown === undefined || !inQueue(this.shown.chosen) || this.shown.chosen.cancel_requested) return '';
+    return button(cancelLabel, () => this.shown && void this.#cancel(this.shown), 'danger');
+  }
+
+  #cancel(shown: Shown): Promise<void> {
+    const { route, id } = shown.chosen;
+    const { path, verb, effect, destroys } = cancelGracefully;
+    return this.#change(shown, { verb: phrase(verb, `job ${id}`), text: effect, destroys }, async () => {
+      const changed = await this.#connection.change(path, { id, family: shown.family, route });
+      return report(cancelGracefully, `job ${id}`, changed);
+    });
   }
 
   #rerun(shown: Shown): Promise<void> {
@@ -113,11 +128,11 @@ export class FlowActions {
 
   async #change(
     { family, chosen }: Shown,
-    question: Pick<Question, 'verb' | 'text' | 'field'>,
+    question: Pick<Question, 'verb' | 'text' | 'field'> & Partial<Pick<Question, 'destroys'>>,
     make: () => Promise<string | Node>,
   ): Promise<void> {
     const text = `${printable(chosen.route)}, tenant ${tenantText(family)}. ${question.text}`;
-    if (!(await confirm({ ...question, title: `${question.verb}?`, text, destroys: false }))) return;
+    if (!(await confirm({ destroys: false, ...question, title: `${question.verb}?`, text }))) return;
     try {
       const result = await make();
       toast(element('span', {}, `Tenant ${tenantText(family)}: `, result), typeof result !== 'string'); // a link stays

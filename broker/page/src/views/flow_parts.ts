@@ -2,8 +2,9 @@
 import { element } from '../dom.js';
 import { count, printable, relative } from '../format.js';
 import type { Answers } from '../gen/admin.js';
+import type { Fact } from '../inspector.js';
 import { link } from '../view.js';
-import { jobBadge } from './states.js';
+import { cancellingMeans, jobBadge } from './states.js';
 
 export type Job = Answers['flow_job'];
 export type Step = Answers['flow_step'];
@@ -53,6 +54,14 @@ export function failedJobLine(shown: Shown, job: Job): HTMLElement {
   return element('p', {}, jobBadge(job), ' ', jobAnchor(shown, job), why && `: ${why}`);
 }
 
+/** Returns the facts about a job's cancel request and its restarts. */
+export function lifeFacts({ cancel_requested, restarts }: Pick<Job, 'cancel_requested' | 'restarts'>): Fact[] {
+  const facts: Fact[] = [];
+  if (cancel_requested) facts.push(['Cancel', `Requested. ${cancellingMeans}`]);
+  if (restarts) facts.push(['Restarts', count(restarts)]);
+  return facts;
+}
+
 export function queueName({ route }: Job): string {
   return printable(route.replace('queue://', ''));
 }
@@ -68,8 +77,10 @@ export function stepText({
   timed_out,
   has_value,
   has_failure,
+  cancelled,
   any,
 }: Step): string {
+  if (cancelled) return 'was cancelled';
   if (has_failure) return 'has failed';
   const ends = state === 'open' && deadline ? `ends ${relative(Date.parse(deadline))}` : '';
   if (job_count > 0) {
@@ -83,12 +94,18 @@ export function stepText({
   return has_value ? 'has a value' : 'has no jobs';
 }
 
+/** Returns a step's state for its colour and mark. The broker counts a failed or cancelled step as done. */
+export function stepLook({ state, has_failure, cancelled }: Step): Step['state'] | 'cancelled' {
+  if (cancelled) return 'cancelled';
+  return has_failure ? 'broken' : state;
+}
+
 /** Returns a step as a link that chooses it, or that closes it if it is chosen. */
 export function stepAnchor(shown: Shown, job: Job, step: Step): HTMLElement {
   const [name, text] = [printable(step.name), stepText(step)];
   const current = job === shown.chosen && step.name === shown.step;
   const href = flowLink(shown, job, current ? '' : step.name);
-  const state = step.has_failure ? 'broken' : step.state; // the broker counts a failed step as done
+  const state = stepLook(step);
   return element(
     'a',
     { class: 'flow-step', href, title: `${name}: ${text}`, 'data-state': state, 'aria-current': String(current) },

@@ -36,7 +36,7 @@ function jobBox(shown: Shown, job: Job): Box {
     { class: 'flow-job', href, title: printable(`${job.route}#${job.id}`) },
     element('b', {}, `Job ${job.id}`),
     jobBadge(job),
-    element('small', {}, queueName(job)),
+    element('small', {}, job.restarts ? `${counted(job.restarts, 'restart')}, ` : '', queueName(job)),
   );
   const rows = job.steps.map((step) => stepAnchor(shown, job, step));
   if (job.step_count > rows.length)

@@ -17,6 +17,7 @@ import { type Change, phrase } from './changes.js';
 import { ControlCard, groupsShown, largestShown, stoppedShown } from './control.js';
 import { FailureSection, hasFailed } from './failures.js';
 import { byId, finishedDetail, optionFacts, outcome } from './finished.js';
+import { lifeFacts } from './flow_parts.js';
 import { FlowSection } from './flow_section.js';
 import { editPolicy, parseDuration } from './policy.js';
 import { type Flow, flow, oldest } from './queues.js';
@@ -60,7 +61,8 @@ const jobs = (selection: Selection): Content<Job> => ({
       name: 'job-state',
       title: 'State',
       width: '6.2rem',
-      value: ({ item }) => `${item.state} ${item.awaited_step} ${item.superseded} ${troubleOf(item)}`,
+      value: ({ item }) =>
+        `${item.state} ${item.awaited_step} ${item.superseded} ${item.cancel_requested} ${troubleOf(item)}`,
       draw: (_, { item }) => [jobBadge(item)],
     },
     { name: 'at', title: 'Sent', width: '4.2rem', value: ({ item }) => instant(Date.parse(item.sent_at)) },
@@ -281,6 +283,7 @@ export class JobsView extends ContentView<Job> {
     const facts: Fact[] = [
       ['Sent', moment(job.sent_at)],
       ['Failed attempts', count(job.attempts)],
+      ...lifeFacts(job),
       ...optionFacts(job),
       ...payloadFacts('Body', job),
     ];
@@ -311,13 +314,17 @@ export class JobsView extends ContentView<Job> {
     };
   }
 
-  #actions({ id, state, group, held_slot, superseded }: Job): HTMLElement[] {
+  #actions({ id, state, group, held_slot, superseded, in_flow, restarts, cancel_requested }: Job): HTMLElement[] {
     const actions: HTMLElement[] = offers[state].map((offered) => {
       const change = superseded && offered === changes.retry ? changes.retrySuperseded : offered;
       const run = (): void => void this.#change(change, `job ${id}`, { ids: id });
       const look = change === changes.makeDead || superseded ? '' : 'primary';
       return button(phrase(change.verb, 'job'), run, change.destroys ? 'danger' : look);
     });
+    if ((in_flow || restarts) && !cancel_requested) {
+      const run = (): void => void this.#change(changes.cancelGracefully, `job ${id}`, { id });
+      actions.push(button(changes.cancelLabel, run, 'danger'));
+    }
     if (held_slot) actions.push(this.#freeButton(id));
     if (group && state !== 'dead')
       actions.push(button('Pause group', () => void this.#changeGroup(changes.pause, group)));
@@ -359,6 +366,7 @@ export class JobsView extends ContentView<Job> {
       const facts: Fact[] = [
         ['Sent', moment(last.sent_at)],
         ['Failed attempts', count(job.attempts)],
+        ...lifeFacts(job),
         ...optionFacts(last),
       ];
       const waits = job.waits?.length ? ` It waits for ${waitsText(job.waits)}.` : '';

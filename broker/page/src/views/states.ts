@@ -15,6 +15,7 @@ const tones = {
   blocked: 'wait',
   suspended: 'plain',
   running: 'busy',
+  cancelling: 'wait',
   dead: 'bad',
   superseded: 'plain',
   completed: 'good',
@@ -32,6 +33,8 @@ export function stateBadge(state: State | ListedState): HTMLElement {
 
 export const supersededMeans = 'A newer job with its unique key has completed, so its work is probably done.';
 
+export const cancellingMeans = 'The job ends as cancelled once its children and its flow have cleaned up.';
+
 /** What listings, records and flows say about a job's state. */
 interface Stated {
   readonly state: State | ListedState;
@@ -39,6 +42,7 @@ interface Stated {
   readonly superseded?: boolean;
   readonly failing?: boolean;
   readonly diverged?: boolean;
+  readonly cancel_requested?: boolean;
   readonly waits?: readonly Answers['job_wait'][];
 }
 
@@ -53,12 +57,14 @@ export function troubleOf({ failing, diverged, waits = [] }: Stated): keyof type
   return (failing ?? waits.some(({ cause }) => cause === 'backoff')) ? 'failing' : undefined;
 }
 
-/** Is stateBadge, but has words of its own for suspended, failing, diverged and superseded jobs. */
+/** Is stateBadge, but has words of its own for suspended, failing, diverged, cancelling and superseded jobs. */
 export function jobBadge(job: Stated): HTMLElement {
-  const { state, awaited_step, superseded } = job;
+  const { state, awaited_step, superseded, cancel_requested } = job;
   if (superseded)
     return Object.assign(badge(tones.superseded, 'superseded'), { title: `A dead letter. ${supersededMeans}` });
   const trouble = troubleOf(job);
   if (trouble) return Object.assign(badge(tones[trouble], trouble), { title: troubles[trouble] });
+  if (cancel_requested && state !== 'dead')
+    return Object.assign(badge(tones.cancelling, 'cancelling'), { title: cancellingMeans });
   return state === 'blocked' && awaited_step ? badge(tones.suspended, 'suspended') : stateBadge(state);
 }

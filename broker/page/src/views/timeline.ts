@@ -4,7 +4,7 @@ import { element, redraw } from '../dom.js';
 import { counted, duration, latency, moment, printable } from '../format.js';
 import type { Answers } from '../gen/admin.js';
 import { type Failure, workerOf } from './failures.js';
-import { flowLink, jobAnchor, type Shown, type Step, stepText } from './flow_parts.js';
+import { flowLink, jobAnchor, type Shown, type Step, stepLook, stepText } from './flow_parts.js';
 import { jobBadge } from './states.js';
 
 type JobRecord = Answers['queue_job'];
@@ -54,14 +54,17 @@ function endOf({ flow }: Shown, step: Step): number | undefined {
     : undefined;
 }
 
+const stepTones = { open: 'wait', done: 'good', broken: 'bad', cancelled: 'plain' } as const;
+
 function stepEvent(shown: Shown, step: Step, at: string): Event {
   const current = step.name === shown.step;
   const href = flowLink(shown, shown.chosen, current ? '' : step.name);
-  const said = step.failure ? printable(step.failure) : code(step.value, step.value_size) || stepText(step);
+  const failure = step.cancelled ? '' : printable(step.failure ?? '');
+  const said = failure || code(step.value, step.value_size) || stepText(step);
   return {
     at,
     endMs: endOf(shown, step),
-    look: step.has_failure || step.state === 'broken' ? 'bad' : step.state === 'open' ? 'wait' : 'good',
+    look: stepTones[stepLook(step)],
     title: element('a', { href, 'aria-current': String(current) }, printable(step.name)),
     details: [element('p', {}, said), ...stepJobs(shown, step)],
   };

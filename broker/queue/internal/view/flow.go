@@ -75,6 +75,7 @@ func (v *View[F]) loneJob(number uint32, r pattern.Route, id uint64) (adminapi.F
 	job, err := v.recentJob(number, r, id)
 	picture := adminapi.Flow{JobCount: 1, Jobs: []adminapi.FlowJob{{
 		Route: r.Text(), ID: job.ID, State: job.State, Attempts: job.Attempts, Steps: []adminapi.FlowStep{},
+		CancelRequested: job.CancelRequested, Restarts: job.Restarts,
 	}}}
 	switch job.State {
 	case adminapi.QueueJobStateCompleted:
@@ -132,6 +133,7 @@ func (x flowSource) Job(ref flowmap.Ref) (job adminapi.FlowJob, namedBy []flowma
 	if j := n.Job; j != nil {
 		job.Diverged = j.Diverged() && j.State() == backlog.Delayed
 		job.Attempts, job.AwaitedStep, job.Failing = j.Attempts, j.Awaits(), j.Failing() || job.Diverged
+		job.CancelRequested, job.Restarts = j.CancelRequested(), j.Restarts()
 		if j.ReasonBytes > 0 || j.Cause != 0 {
 			x.failed[job.ID] = j.Record()
 		}
@@ -153,7 +155,8 @@ func (x flowSource) Job(ref flowmap.Ref) (job adminapi.FlowJob, namedBy []flowma
 func adminStep(s wire.QueueStep, children bool) adminapi.FlowStep {
 	step := adminapi.FlowStep{
 		Name: s.Name, HasValue: s.HasValue, Children: children, AllowFailure: s.AllowFailure,
-		State: s.State.String(), TimedOut: s.TimedOut && !s.HasFailure, HasFailure: s.HasFailure, Any: s.Any,
+		State: s.State.String(), TimedOut: s.TimedOut && !s.HasFailure && !s.Cancelled,
+		HasFailure: s.HasFailure, Cancelled: s.Cancelled, Any: s.Any,
 		JobCount: s.Jobs, Completed: s.Completed, Failed: s.Failed, CreatedAt: domain.FormatMs(int64(s.CreatedAt)),
 	}
 	if s.HasDeadline {

@@ -107,6 +107,7 @@ func glimpseOf(f *state.Family, job *backlog.Job) glimpse {
 		Priority: shownPriority(j.Priority), HeldSlot: j.Unattended(),
 		InFlow: f.Flows.Node(j.ID) != nil, AwaitedStep: j.Awaits(),
 		Waits: adminWaits(f.WaitsOf(j)), Superseded: j.Superseded(),
+		CancelRequested: j.CancelRequested(), Restarts: j.Restarts(),
 	}
 	if j.State() == backlog.Delayed && !j.WaitsForRoom() {
 		item.ReadyAt = domain.FormatMs(j.LastDueMs())

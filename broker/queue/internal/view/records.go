@@ -95,6 +95,7 @@ func adminJob(f *state.Family, r wire.QueueJobRecord, maxBytes int) adminapi.Que
 		Result:     base64.StdEncoding.EncodeToString(startOf(f, result, maxBytes)),
 		ResultSize: uint64(result.Size()), ResultDropped: r.ResultDropped, MaxAttempts: r.MaxAttempts,
 		Waits: adminWaits(r.Waits), Superseded: r.Superseded, HistoryKept: r.HistoryKept, HistoryDropped: r.HistoryDropped,
+		CancelRequested: r.CancelRequested, Restarts: r.Restarts,
 	}
 	if r.Priority != 0 {
 		job.Priority = strconv.Itoa(int(r.Priority))

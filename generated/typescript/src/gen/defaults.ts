@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0x92cbc7582a39a5b6n;
+export const specFingerprint = 0x35fa66b0e13305fcn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

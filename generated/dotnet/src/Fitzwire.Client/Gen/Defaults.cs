@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0x92cbc7582a39a5b6;
+    public const ulong SpecFingerprint = 0x35fa66b0e13305fc;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
