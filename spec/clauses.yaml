@@ -242,18 +242,18 @@ clauses:
   E-11: {proof: [{test: broker/stream TestDeadlinesOnAStalledDisk}, {test: broker/kv TestDeadline}, {test: broker/cmd/fitzd TestSlowFlush}]}
   E-12: {proof: [{test: broker/lease TestStop}, {test: broker/lease TestStopBesideAPage}]}
   # flow-lives.md
-  Q-241: {proof: [{test: conformance/flows TestGracefulCancel}]}
-  Q-242: {proof: [{test: conformance/flows TestGracefulCancel}]}
-  Q-243: {proof: [{test: conformance/flows TestGracefulCancel}]}
-  Q-244: {proof: [{test: conformance/flows TestGracefulCancel}]}
-  Q-245: {proof: [{test: conformance/flows TestGracefulCancel}]}
-  Q-246: {proof: [{test: conformance/flows TestGracefulCancel}]}
-  Q-247: {proof: [{test: conformance/flows TestGracefulCancel}]}
-  Q-248: {proof: [{test: conformance/flows TestGracefulCancel}]}
-  Q-249: {proof: [{test: conformance/flows TestGracefulCancel}]}
-  Q-250: {proof: [{test: conformance/flows TestGracefulCancel}]}
-  Q-251: {proof: [{test: conformance/flows TestGracefulCancel}]}
-  Q-252: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-241: {proof: [{test: broker/queue TestGracefulCancelOfAJobWithoutAFlow}, {test: broker/queue TestGracefulCancelWakesDelayedAndDeadJobs}]}
+  Q-242: {proof: [{test: broker/queue TestChildrenCleanUpBeforeTheirParent}, {test: broker/queue TestGracefulCancelRecallsARunningFlow}]}
+  Q-243: {proof: [{test: broker/queue TestGracefulCancelEndsTheNextCall}, {test: broker/queue TestChildrenCleanUpBeforeTheirParent}]}
+  Q-244: {proof: [{test: broker/queue TestGracefulCancelEndsTheNextCall}, {test: broker/queue TestChildrenOfACleanUpContinue}]}
+  Q-245: {proof: [{test: broker/queue TestRestartReplacesBodyAndSteps}, {test: broker/queue TestRestartRejectsUnfinishedChildren}]}
+  Q-246: {proof: [{test: broker/queue TestRestartRejectsAnOlderGeneration}]}
+  Q-247: {proof: [{test: broker/queue TestUntakenSignalsOutlastARestart}, {test: broker/queue TestSuccessorInheritsUntakenSignals}]}
+  Q-248: {proof: [{test: broker/queue TestExactSignalAnswersOneWait}]}
+  Q-249: {proof: [{test: broker/queue TestWaitUntilUsesTheClockOfItsJob}]}
+  Q-250: {proof: [{test: broker/queue TestStoppingWorkerHandsOver}]}
+  Q-251: {proof: [{test: broker/queue TestRunStaysThroughAShortWait}, {test: broker/queue TestStayEnds}]}
+  Q-252: {proof: [{test: broker/queue TestStepResultsListsSeveralSteps}]}
   Q-253: {proof: [{test: conformance/flows TestGracefulCancel}, {test: conformance/flows TestCleanUpSurvivesKills}]}
   Q-254: {proof: [{test: conformance/flows TestGracefulCancel}]}
   Q-255: {proof: [{test: conformance/flows TestRestart}]}

@@ -48,7 +48,7 @@ func TestJobThatFailsOfTooManyStepsIsNotRetried(t *testing.T) {
 	s.settle(after(0, outcome(order, again, "the handler has caught that, and failed later")))
 	order = s.take(1, "order#2")[0]
 	equal(t, s.beginAwait(order, "b", untimed).Result(nil), wire.CodeQueueBadRequest)
-	reason := fmt.Sprintf(`sleep: step "b" would give job %d more than queue_steps_max (1) steps`, order.MessageID)
+	reason := fmt.Sprintf(`sleep: step "b" would give job %d more than queue_steps_max (1) steps; a long flow continues with restart`, order.MessageID)
 	s.settle(outcome(order, again, reason))
 	w.statesFrom(order.MessageID, "dead")
 	equal(t, w.get(order.MessageID).LastError, reason)
@@ -194,7 +194,7 @@ func TestStepBeyondTheLimitIsRejectedBeforeItsFunctionRuns(t *testing.T) {
 	equal(t, read("a"), 0)
 	equal(t, read("b"), wire.CodeQueueBadRequest)
 	equal(t, read("concurrent"), wire.CodeQueueBadRequest)
-	reason := fmt.Sprintf(`step "b" would give job %d more than queue_steps_max (1) steps`, order.MessageID)
+	reason := fmt.Sprintf(`step "b" would give job %d more than queue_steps_max (1) steps; a long flow continues with restart`, order.MessageID)
 	s.settle(outcome(order, again, reason))
 	w.statesFrom(order.MessageID, "dead")
 	equal(t, read("b"), 0) // no function follows an operator's read of a job that is not running
