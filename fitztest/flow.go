@@ -23,6 +23,10 @@ type FlowOptions struct {
 	Signals map[string][]any
 	// Until makes RunFlow return once the job waits for this step, such as "approval" or "paid#2", also among others.
 	Until string
+	// Advance is how much of the job's waits and delays RunFlow may skip in all, also across restarts. It returns at the
+	// wait or delay that would exceed this time, and when the job waits without a timeout for a signal that was not
+	// given. Zero means no limit.
+	Advance time.Duration
 	// Timeout is how long the flow may take. The default is 30 seconds (flow_test_timeout).
 	Timeout time.Duration
 }
@@ -31,7 +35,8 @@ type FlowOptions struct {
 //
 // It skips the delays, backoffs and sleeps of the job and of the children that it waits for. A wait gets the next of
 // the given signals. Without one it times out at once, unless it has no timeout or waits for unfinished children. The
-// pauses between a step's tries are skipped only by the virtual time of a testing/synctest bubble.
+// pauses between a step's tries are skipped only by the virtual time of a testing/synctest bubble. What RunFlow skips
+// moves the job's clock, which fitz.Flow.Now and the waits until a time use.
 //
 // RunFlow fails the test if the job is unknown, or after its timeout. It then names each job's state and last error.
 // It also fails if the job has ended without waiting for one of the given names, while a wait or sleep got no signal:
@@ -44,6 +49,7 @@ func RunFlow(tb testing.TB, client *fitz.Client, route string, id uint64, o *Flo
 	options := *cmp.Or(o, &FlowOptions{})
 	d := &flowDriver{
 		queue: client.Queue(), signals: maps.Clone(options.Signals), awaited: map[string]bool{}, met: map[jobID]bool{},
+		root: jobID{route, id}, limited: options.Advance != 0, skippable: options.Advance,
 	}
 	record, err := d.run(tb.Context(), route, id, options.Until, cmp.Or(options.Timeout, fitz.DefaultFlowTestTimeout))
 	if err != nil {
@@ -61,6 +67,10 @@ type flowDriver struct {
 
 	awaited    map[string]bool // the names for which a job has waited
 	unanswered bool            // whether a wait has got no signal
+
+	root      jobID         // the job that the test has named
+	limited   bool          // the option Advance is set
+	skippable time.Duration // what is left of that option
 }
 
 type jobID struct {
@@ -125,7 +135,7 @@ func hasEnded(state fitz.QueueJobState) bool {
 		state == fitz.QueueJobStateDead
 }
 
-// advance looks at a job once and moves it forward, unless it waits for the step until.
+// advance looks at a job once and moves it forward, unless it has reached the step until or the end of Advance.
 func (d *flowDriver) advance(
 	ctx context.Context, route string, id uint64, until string,
 ) (record fitz.QueueJobRecord, reached bool, err error) {
@@ -141,7 +151,7 @@ func (d *flowDriver) advance(
 	case hasDiverged(record) && met:
 		err = fmt.Errorf("job %d in %s has diverged: %s", id, route, record.LastError)
 	case hasDiverged(record), record.State == fitz.QueueJobStateDelayed && worthSkipping(record.ReadyAt):
-		err = d.queue.Reschedule(ctx, route, id, nil)
+		reached, err = d.skip(ctx, jobID{route, id}, record.ReadyAt, false)
 	case record.State == fitz.QueueJobStateBlocked && record.AwaitedStep != "":
 		reached, err = d.advanceWait(ctx, route, record, until)
 	}
@@ -150,6 +160,25 @@ func (d *flowDriver) advance(
 	}
 	return record, reached, err
 }
+
+// skip ends a job's wait or delay that lasts until due, and moves its clock, unless that exceeds the option Advance.
+func (d *flowDriver) skip(ctx context.Context, job jobID, due time.Time, isWait bool) (exceeds bool, _ error) {
+	counted, skipped := d.isLimited(job), max(time.Until(due), 0)
+	if counted && skipped > d.skippable {
+		return true, nil
+	}
+	err := d.queue.Reschedule(ctx, job.route, job.id, &fitz.QueueRescheduleOptions{EndWait: isWait, AdvanceClock: true})
+	if errors.Is(err, fitz.ErrConnUnsupported) { // the jobs of this broker have no clock
+		err = d.queue.Reschedule(ctx, job.route, job.id, &fitz.QueueRescheduleOptions{EndWait: isWait})
+	}
+	if counted && err == nil {
+		d.skippable -= skipped
+	}
+	return false, err
+}
+
+// isLimited reports whether the option Advance applies to a job.
+func (d *flowDriver) isLimited(job jobID) bool { return d.limited && job == d.root }
 
 func hasDiverged(record fitz.QueueJobRecord) bool {
 	return record.State == fitz.QueueJobStateDelayed &&
@@ -162,7 +191,7 @@ func worthSkipping(due time.Time) bool { return time.Until(due) >= fitz.DefaultF
 // stepCount is what a repeated name adds to its step.
 var stepCount = regexp.MustCompile(`#[0-9]+$`)
 
-// advanceWait signals a suspended job, moves its children forward or ends its wait, unless it waits for the step until.
+// advanceWait signals a suspended job, moves its children forward or ends its wait, unless RunFlow is to return.
 func (d *flowDriver) advanceWait(
 	ctx context.Context, route string, job fitz.QueueJobRecord, until string,
 ) (reached bool, _ error) {
@@ -174,7 +203,7 @@ func (d *flowDriver) advanceWait(
 		steps[step.Name] = step
 	}
 	awaited := steps[job.AwaitedStep]
-	if awaited.State != fitz.QueueStepStateOpen {
+	if awaited.State != fitz.QueueStepStateOpen || !awaited.Awaited { // the job has continued, and may have restarted
 		return false, nil
 	}
 	names := awaited.Any
@@ -200,10 +229,14 @@ func (d *flowDriver) advanceWait(
 		}
 	}
 	d.unanswered = d.unanswered || len(signals) > 0
-	if len(withChildren) == 0 && worthSkipping(awaited.Deadline) {
-		return false, d.queue.Reschedule(ctx, route, job.ID, &fitz.QueueRescheduleOptions{EndWait: true})
+	switch id := (jobID{route, job.ID}); {
+	case len(withChildren) > 0:
+		return false, d.advanceChildren(ctx, route, job.ID, withChildren)
+	case worthSkipping(awaited.Deadline):
+		return d.skip(ctx, id, awaited.Deadline, true)
+	default:
+		return d.isLimited(id) && awaited.Deadline.IsZero(), nil
 	}
-	return false, d.advanceChildren(ctx, route, job.ID, withChildren)
 }
 
 // signal sends the next signal of a name.

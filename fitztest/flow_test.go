@@ -172,3 +172,45 @@ func TestRunFlowReportsAMisspelledSignal(t *testing.T) {
 		})
 	}
 }
+
+// the job waits for the same step in each generation, and its first hour is a delay.
+func TestRunFlowAdvancesTheClockAcrossRestarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const day = 24 * time.Hour
+		start := time.Now()
+		var days, ticks atomic.Int64
+		client, id := startFlow(t, func(ctx context.Context, _ *fitz.Client, _ *fitz.QueueMessage, flow *fitz.Flow) (string, error) {
+			now, err := flow.Now(ctx)
+			if err != nil {
+				return "", err
+			}
+			days.Store(int64(now.Sub(start) / day))
+			if days.Load() == 5 {
+				_, err := flow.Wait(ctx, "never", 0)
+				return "", err
+			}
+			tick, err := flow.WaitUntil(ctx, "tick", now.Add(day))
+			if err != nil {
+				return "", err
+			}
+			if tick != nil {
+				ticks.Add(1)
+			}
+			return "", flow.Restart(ctx, "")
+		})
+		for _, c := range []struct {
+			options fitztest.FlowOptions
+			want    string
+		}{
+			{fitztest.FlowOptions{Advance: time.Minute}, "delayed  after 0 days and 0 ticks"},
+			{fitztest.FlowOptions{Advance: 3 * day, Signals: map[string][]any{"tick": {1, 2}}}, "blocked tick after 2 days and 2 ticks"},
+			{fitztest.FlowOptions{Advance: 100 * day}, "blocked never after 5 days and 2 ticks"},
+		} {
+			r := fitztest.RunFlow(t, client, flowJobs, id, &c.options)
+			got := fmt.Sprintf("%s %s after %d days and %d ticks", r.State, r.AwaitedStep, days.Load(), ticks.Load())
+			if got != c.want {
+				t.Errorf("%s, want %s", got, c.want)
+			}
+		}
+	})
+}

@@ -42,8 +42,13 @@ func serve(ctx context.Context, url string, w world) error {
 		return err
 	}
 	fmt.Println("ready")
-	_, err = io.Copy(io.Discard, os.Stdin)
-	return err
+	ended := make(chan error, 2)
+	go func() { ended <- client.RunUntilSignal(ctx) }()
+	go func() {
+		_, err := io.Copy(io.Discard, os.Stdin)
+		ended <- err
+	}()
+	return <-ended
 }
 
 // world is the address of the test.

@@ -21,6 +21,8 @@ type op struct {
 	Branches, Then    [][]op
 	Attempts, Limit   int
 	Added, Block      bool
+	Shield            bool
+	UntilMs           int64 `json:"until_ms"`
 	TimeoutMs         int64 `json:"timeout_ms"`
 	CancelAfterMs     int64 `json:"cancel_after_ms"`
 	Rethrow, Stubborn bool
@@ -30,6 +32,8 @@ type op struct {
 }
 
 func (o op) timeout() time.Duration { return time.Duration(o.TimeoutMs) * time.Millisecond }
+
+func (o op) until() time.Time { return time.UnixMilli(o.UntilMs) }
 
 // run is one run of a handler, or one of its branches.
 type run struct {
@@ -69,6 +73,12 @@ func (r *run) one(ctx context.Context, o op) error {
 		return r.step(ctx, o)
 	case "try":
 		return r.try(ctx, o)
+	case "guard":
+		return r.guard(ctx, o)
+	case "restart":
+		return r.flow.Restart(ctx, o.Name)
+	case "now":
+		return r.now(ctx)
 	case "all":
 		return r.concurrently(ctx, o)
 	case "race":
@@ -81,12 +91,12 @@ func (r *run) one(ctx context.Context, o op) error {
 		r.flow.Removed(o.Name)
 		return nil
 	case "sleep":
-		return r.flow.Sleep(ctx, o.Name, o.timeout())
+		return r.sleep(ctx, o)
 	case "wait":
-		signal, err := fitz.Wait[string](ctx, r.flow, o.Name, o.timeout())
+		signal, err := r.wait(ctx, o)
 		return r.noteSignal(o.Name, signal, err)
 	case "first":
-		signal, err := fitz.First[string](ctx, r.flow, o.Names, o.timeout())
+		signal, err := r.first(ctx, o)
 		return r.noteSignal("first", signal, err)
 	case "send":
 		return r.send(ctx, o)
@@ -94,6 +104,35 @@ func (r *run) one(ctx context.Context, o op) error {
 		return r.results(ctx, o.Name)
 	}
 	return fmt.Errorf("the worker has no op %q", o.Op)
+}
+
+func (r *run) now(ctx context.Context) error {
+	now, err := r.flow.Now(ctx)
+	if err == nil {
+		r.note(fmt.Sprint("now=", now.UnixMilli()))
+	}
+	return err
+}
+
+func (r *run) sleep(ctx context.Context, o op) error {
+	if o.UntilMs != 0 {
+		return r.flow.SleepUntil(ctx, o.Name, o.until())
+	}
+	return r.flow.Sleep(ctx, o.Name, o.timeout())
+}
+
+func (r *run) wait(ctx context.Context, o op) (*fitz.FlowSignal[string], error) {
+	if o.UntilMs != 0 {
+		return fitz.WaitUntil[string](ctx, r.flow, o.Name, o.until())
+	}
+	return fitz.Wait[string](ctx, r.flow, o.Name, o.timeout())
+}
+
+func (r *run) first(ctx context.Context, o op) (*fitz.FlowSignal[string], error) {
+	if o.UntilMs != 0 {
+		return fitz.FirstUntil[string](ctx, r.flow, o.Names, o.until())
+	}
+	return fitz.First[string](ctx, r.flow, o.Names, o.timeout())
 }
 
 func pause(ctx context.Context, o op) error {
@@ -142,7 +181,7 @@ func (r *run) step(ctx context.Context, o op) error {
 	}
 	before := r.fork()
 	work := func(ctx context.Context) (string, error) { return before.fork().work(ctx, o) }
-	options := &fitz.StepOptions{Attempts: o.Attempts, Timeout: o.timeout(), Added: o.Added}
+	options := &fitz.StepOptions{Attempts: o.Attempts, Timeout: o.timeout(), Added: o.Added, Shield: o.Shield}
 	value, err := fitz.Step(limited, r.flow, o.Name, work, options)
 	if o.CancelAfterMs > 0 && errors.Is(err, context.DeadlineExceeded) {
 		r.note(o.Name + "=cancelled")
@@ -188,6 +227,25 @@ func (r *run) try(ctx context.Context, o op) error {
 	default:
 		r.note("caught " + failed.Step + ": " + failed.Reason)
 	}
+	return r.catch(ctx, o, err)
+}
+
+func (r *run) guard(ctx context.Context, o op) error {
+	err := r.all(ctx, o.Body)
+	if !isCancel(err) {
+		return err
+	}
+	r.note("cancelled")
+	return r.catch(ctx, o, err)
+}
+
+func isCancel(err error) bool {
+	_, cancelled := errors.AsType[*fitz.FlowCancelled](err)
+	return cancelled
+}
+
+// catch runs the ops that follow an error.
+func (r *run) catch(ctx context.Context, o op, err error) error {
 	if caught := r.all(ctx, o.Catch); caught != nil || !o.Rethrow {
 		return caught
 	}
@@ -238,6 +296,7 @@ func (r *run) race(ctx context.Context, o op) error {
 }
 
 // concurrently runs all branches to their end, and returns the error of the first in their order that has one.
+// A graceful cancel takes precedence.
 func (r *run) concurrently(ctx context.Context, o op) error {
 	own, errs := make([][]string, len(o.Branches)), make([]error, len(o.Branches))
 	slots := make(chan struct{}, cmp.Or(o.Limit, len(o.Branches)))
@@ -251,6 +310,9 @@ func (r *run) concurrently(ctx context.Context, o op) error {
 		})
 	}
 	running.Wait()
+	if i := slices.IndexFunc(errs, isCancel); i >= 0 {
+		return errs[i]
+	}
 	err := cmp.Or(errs...)
 	if err == nil {
 		r.note(slices.Concat(own...)...)

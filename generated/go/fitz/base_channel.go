@@ -114,3 +114,13 @@ func (f *feed[T]) follow(ctx context.Context, see func(value *T, missed uint64) 
 		}
 	}
 }
+
+// hasFired reports whether a channel that carries no values is closed. A nil channel never is.
+func hasFired(signal <-chan struct{}) bool {
+	select {
+	case <-signal:
+		return true
+	default:
+		return false
+	}
+}

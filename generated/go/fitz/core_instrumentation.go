@@ -14,7 +14,7 @@ func WithInstrumentation(hooks Hooks) Option {
 // around returns hooks that call h and then inner. A hook that neither has stays nil.
 func (h Hooks) around(inner Hooks) Hooks {
 	both := Hooks{
-		Begin: nest(h.Begin, inner.Begin), Process: nest(h.Process, inner.Process),
+		Begin: nest(h.Begin, inner.Begin), Process: nest(h.Process, inner.Process), Step: nest(h.Step, inner.Step),
 		Event: h.Event, Inject: h.Inject, Extract: h.Extract,
 	}
 	if h.Event == nil {
@@ -43,7 +43,7 @@ func (h Hooks) around(inner Hooks) Hooks {
 	return both
 }
 
-// scopeHook is the type of Hooks.Begin and Hooks.Process.
+// scopeHook is the type of Hooks.Begin, Hooks.Process and Hooks.Step.
 type scopeHook[T any] = func(context.Context, T) (context.Context, func(error))
 
 // nest returns a hook that begins outer first, and ends it last. Either may be nil.

@@ -58,6 +58,11 @@ func (c *engine) alert(e Event, details ...any) {
 	c.enqueueAlert(notable{Event: e, details: details}, e.Name == sdk.EventOutboxAbandoned || e.Name == sdk.EventLeaseLost)
 }
 
+// alertIn is alert for a log record that belongs to a handler's context.
+func (c *engine) alertIn(ctx context.Context, e Event, details ...any) {
+	c.enqueueAlert(notable{Event: e, ctx: ctx, details: details}, false)
+}
+
 // enqueueAlert hands an alert to the goroutine that reports. A full queue drops it, unless it is the only trace of a loss.
 func (c *engine) enqueueAlert(n notable, onlyTrace bool) {
 	n.alert = true
@@ -120,7 +125,7 @@ func (c *engine) logAlert(e notable) {
 	}
 	record := alertRecords[e.Name]
 	message := cmp.Or(e.message, record.message)
-	c.visibleLog().Log(context.Background(), record.level, message, append(attributes, e.details...)...)
+	c.visibleLog().Log(e.logContext(), record.level, message, append(attributes, e.details...)...)
 }
 
 // flushAlerts waits at most for d until all alerts are reported, because a program may exit right after Close.

@@ -157,8 +157,10 @@ func WithOwnerID(id string) Option {
 // removed stream records.
 func WithLogger(log *slog.Logger) Option { return func(o *options) { o.log = log } }
 
-// WithHooks sets functions that are called for what the client does.
-func WithHooks(hooks Hooks) Option { return func(o *options) { o.hooks = hooks } }
+// WithHooks adds functions that are called for what the client does. If the option is repeated, the hooks are called in
+// the order given, and the functions that they return in the reverse order. Each gets the context that the previous one
+// has returned. Those of WithInstrumentation come first.
+func WithHooks(hooks Hooks) Option { return func(o *options) { o.hooks = o.hooks.around(hooks) } }
 
 // WithDialer sets how network connections are opened, for example through a proxy. For an address with TLS the client
 // secures what it returns. The network is "tcp", "unix" or "pipe". Host names are passed to it unresolved, and for a

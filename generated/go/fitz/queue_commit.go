@@ -25,7 +25,7 @@ func (m *QueueMessage) Commit(ctx context.Context, commit *Commit) ([]uint64, er
 	if err := d.session.engine.checkOwnKeyOfCommit(ctx, &all, d); err != nil {
 		return nil, err
 	}
-	if err := d.checkReplayed(); err != nil {
+	if err := d.prepareCompletion(); err != nil {
 		return nil, in(sdk.OpCommit, d.route, err)
 	}
 	completion := d.settlement(wire.QueueOutcomeComplete, "")

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
@@ -40,6 +41,8 @@ type QueueConsumer struct {
 	handler  QueueHandler
 	options  ConsumeOptions
 	observer sdk.JobObserver // nil for most consumers
+
+	bodyEncoder sdk.BodyEncoder // of the typed handle that has started it, or nil
 
 	serving     context.Context // ends when it takes nothing more; its cause is why
 	stopServing context.CancelCauseFunc
@@ -91,10 +94,11 @@ func (q *QueueClient) newConsumer(
 	k := &QueueConsumer{
 		engine: q.engine, set: q.consumers, selector: selector, handler: handler, options: options,
 		observer: sdk.JobObserverOf(ctx), wake: make(chan struct{}, 1), done: make(chan struct{}),
-		intake:   intake{taking: true},
-		handlers: handlers{running: map[*job]struct{}{}},
-		renewal:  renewal{reviewAt: never, reservation: options.Reservation},
-		outcomes: outcomes{unanswered: map[*outcome]struct{}{}},
+		bodyEncoder: sdk.BodyEncoderOf(ctx),
+		intake:      intake{taking: true},
+		handlers:    handlers{running: map[*job]struct{}{}},
+		renewal:     renewal{reviewAt: never, reservation: options.Reservation},
+		outcomes:    outcomes{unanswered: map[*outcome]struct{}{}},
 	}
 	if handler == nil {
 		err = errors.New("a consumer needs a handler")
@@ -285,11 +289,19 @@ type consumerSet struct {
 
 	healthy      context.Context // ends when a consumer fails or the client closes; its cause is why
 	setUnhealthy context.CancelCauseFunc
+
+	stopping    context.Context // ends when the process is about to exit, so that flows are left to other workers
+	setStopping context.CancelFunc
+
+	// stays counts the waits in flight that offer to stay. Like long polls they take no slot of the session, so they
+	// need a limit of their own.
+	stays atomic.Int64
 }
 
 func newConsumerSet(c *engine) *consumerSet {
 	set := &consumerSet{engine: c}
 	set.healthy, set.setUnhealthy = context.WithCancelCause(context.Background())
+	set.stopping, set.setStopping = context.WithCancel(context.Background())
 	return set
 }
 

@@ -45,8 +45,8 @@ func (f *Flow) Patched(ctx context.Context, name string) (bool, error) {
 	if first {
 		defer close(answer.known)
 		// The answer is shared, so the cancellation of one caller must not take it from the others.
-		decide := func(context.Context) (bool, error) { return isNew, nil }
-		answer.patched, answer.err = Step(context.WithoutCancel(ctx), f, step, decide, &StepOptions{Added: !isNew})
+		decide := func(*flowCall) (bool, error) { return isNew, nil }
+		answer.patched, answer.err = storedAnswer(context.WithoutCancel(ctx), f, step, StepOptions{Added: !isNew}, decide)
 	} else {
 		<-answer.known
 	}

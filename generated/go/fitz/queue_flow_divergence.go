@@ -73,8 +73,9 @@ func (f *Flow) checkReplayed(err error) bool {
 	return false
 }
 
-// checkReplayed precedes the completion of a job. It fails if the job's flow has not repeated the calls of earlier runs.
-func (d *delivery) checkReplayed() error {
+// prepareCompletion precedes the completion of a job by its handler. It fails if the job's flow has not repeated the
+// calls of earlier runs, and otherwise stores the flow's graceful cancel.
+func (d *delivery) prepareCompletion() error {
 	if d.job == nil {
 		return nil
 	}
@@ -82,17 +83,20 @@ func (d *delivery) checkReplayed() error {
 	if f == nil {
 		return nil
 	}
-	f.gate.mu.Lock()
-	defer f.gate.mu.Unlock()
-	if f.checkReplayed(nil) {
-		return nil
+	var replayed bool
+	f.gate.update(func() { replayed = f.checkReplayed(nil) })
+	if replayed {
+		return f.storeCancel()
 	}
 	return d.job.checkOpen()
 }
 
 // endHandler follows the return of the flow's handler, and returns the error that counts for the job. A handler can
-// ignore neither the panic of a step's function nor unreached entries.
+// ignore neither the panic of a step's function nor unreached entries. FlowCancelled is no error.
 func (f *Flow) endHandler(err error) error {
+	if f.isOwnCancel(err) {
+		err = f.storeCancel()
+	}
 	f.gate.mu.Lock()
 	defer f.gate.mu.Unlock()
 	if f.crash != nil {

@@ -60,6 +60,15 @@ func (c *flowCall) replayFailure(listed *QueueStepFailure) error {
 	return failure.public
 }
 
+// returnFailure returns a call's new failure once no other call is busy, unless the handler cancels the call meanwhile.
+func (c *flowCall) returnFailure(failure *stepFailure) error {
+	c.holdNewFailure()
+	if c.ctx.Err() != nil {
+		return c.abandon()
+	}
+	return c.noteFailure(failure)
+}
+
 // noteFailure keeps a new failure until the handler acts on it, and returns it, unless the scope is no longer active.
 func (c *flowCall) noteFailure(failure *stepFailure) error {
 	f := c.flow
@@ -75,7 +84,11 @@ func (c *flowCall) noteFailure(failure *stepFailure) error {
 	failure.call, f.beforeFailure = c.number, f.calls
 	f.unstored = append(f.unstored, failure)
 	f.failures++
-	f.job.inHandler(func(j *job) { j.stepFailures = append(j.stepFailures, failure) })
+	if failure.cancelled {
+		f.graceful.seen.Store(true)
+	} else {
+		f.job.inHandler(func(j *job) { j.stepFailures = append(j.stepFailures, failure) })
+	}
 	return failure.public
 }
 
@@ -163,6 +176,7 @@ func (f *Flow) storeFailure(failure *stepFailure) error {
 	bare := wire.QueueFailStepRequest{
 		Route: j.route, MessageID: j.id, Token: j.token, Name: failure.step, Failure: failure.record,
 		Follows: failure.follows, HasFollows: failure.follows != "",
+		Cancelled: failure.cancelled, HasCancelled: failure.cancelled,
 	}
 	details := j.consumer.diagnose(failure.original)
 	var reply wire.QueueFailStepReply
@@ -178,5 +192,8 @@ func (f *Flow) storeFailure(failure *stepFailure) error {
 		return f.abort(failure.step, in(op.Name, j.route, local(sdk.CodeHandleStale, text, nil)), true)
 	}
 	j.inHandler(func(*job) { failure.stored = true })
+	if failure.cancelled {
+		f.graceful.marked.Store(true)
+	}
 	return nil
 }

@@ -29,6 +29,9 @@ import (
 // seconds (queue_failure_join_max). A goroutine that pauses outside a step can still continue after the failure, so
 // wait for it before you undo its work.
 //
+// A graceful cancel of the job cancels run as its Timeout would, unless the step has the option Shield. Step then fails
+// with a *FlowCancelled, which is returned and stored like a failure.
+//
 // If the flow's code cancels ctx, or its deadline passes, Step cancels run and returns the error of ctx. That also
 // happens to a step whose failure is still waiting for others. Nothing is stored: in later runs, Step waits until it is
 // cancelled again. A value that run returns within 5 seconds (queue_timeout_grace) without having looked at its context
@@ -61,12 +64,12 @@ func StepWith[T any](
 	case err != nil:
 		return none, flow.reject(name, "has an invalid option: "+err.Error())
 	}
-	call, err := flow.beginCall(ctx, name, options.Added, flow.names.beginStep)
+	call, err := flow.beginCall(ctx, name, options, flow.names.beginStep)
 	if err != nil {
 		return none, err
 	}
 	defer call.finish()
-	stored, err := call.checkpoint(options, func(ctx context.Context) ([]byte, error) {
+	encoded := func(ctx context.Context) ([]byte, error) {
 		value, err := run(ctx)
 		if err != nil {
 			return nil, err
@@ -76,11 +79,35 @@ func StepWith[T any](
 			return nil, sdk.UnencodableValue{Err: err}
 		}
 		return body, nil
-	})
+	}
+	stored, err := call.checkpoint(func() ([]byte, error) { return call.retry(options, encoded) })
 	if err != nil {
 		return none, err
 	}
 	return decodeStep(flow, call.step, codec, stored)
+}
+
+// storedAnswer is Step for a value that the SDK itself knows at once, so that it needs no tries and no hook. An error
+// of answer has ended the scope.
+func storedAnswer[T any](
+	ctx context.Context, flow *Flow, name string, o StepOptions, answer func(*flowCall) (T, error),
+) (none T, _ error) {
+	call, err := flow.beginCall(ctx, name, o, flow.names.beginStep)
+	if err != nil {
+		return none, err
+	}
+	defer call.finish()
+	stored, err := call.checkpoint(func() ([]byte, error) {
+		value, err := answer(call)
+		if err != nil {
+			return nil, err
+		}
+		return flowCodec[T]{}.Encode(value)
+	})
+	if err != nil {
+		return none, err
+	}
+	return decodeStep(flow, call.step, flowCodec[T]{}, stored)
 }
 
 // flowCall is a call of a step or send.
@@ -101,16 +128,18 @@ type flowCall struct {
 	cancelled   bool          // the flow has noticed that the handler has cancelled it
 	failureHeld bool          // by the flow's newFailures
 	session     *session      // that has got its entry
+	shield      bool          // a graceful cancel does not cancel it
+	clock       uint64        // of the job at its last read, in Unix milliseconds; 0 if the broker has shown none
 }
 
 // beginCall admits a step or send, which takes its step with claim.
 func (f *Flow) beginCall(
-	ctx context.Context, name string, added bool, claim func(name string, inOpener bool) (step, sentence string),
+	ctx context.Context, name string, o StepOptions, claim func(name string, inOpener bool) (step, sentence string),
 ) (_ *flowCall, err error) {
-	c := &flowCall{flow: f, ctx: ctx, name: name, began: f.job.consumer.engine.clock.Now(), counted: true}
+	c := &flowCall{flow: f, ctx: ctx, name: name, began: f.job.consumer.engine.clock.Now(), counted: true, shield: o.Shield}
 	c.failures, err = f.admit(ctx, name, func(inOpener bool) (sentence string) {
 		c.step, sentence = claim(name, inOpener)
-		c.journaledCall = journaledCall{key: callKey{c.step, false}, added: added, threaded: !inOpener}
+		c.journaledCall = journaledCall{key: callKey{c.step, false}, added: o.Added, threaded: !inOpener}
 		sentence = f.checkDuringWait(c.key, sentence)
 		if sentence == "" {
 			c.register()
@@ -181,7 +210,11 @@ func (c *flowCall) lookUp() (QueueStep, error) {
 	if c.ctx.Err() != nil {
 		return QueueStep{}, c.abandon()
 	}
-	return c.read()
+	step, err := c.readBeforeFunction()
+	if err == errCancelDue {
+		err = c.failWithCancel(false)
+	}
+	return step, err
 }
 
 // awaitJournal returns when the run has repeated the calls of earlier runs, the call is cancelled or the scope is no
@@ -215,13 +248,15 @@ func (c *flowCall) deliver() error {
 	return f.checkEnd()
 }
 
-// checkpoint returns the step's stored value, after calling run if the step has no result.
-func (c *flowCall) checkpoint(o StepOptions, run func(context.Context) ([]byte, error)) ([]byte, error) {
+// checkpoint returns the step's stored value, after storing that of produce if the step has no result.
+func (c *flowCall) checkpoint(produce func() ([]byte, error)) ([]byte, error) {
 	f := c.flow
 	step, err := c.lookUp()
 	switch {
 	case err != nil:
 		return nil, err
+	case step.Cancelled:
+		return nil, c.replayCancel(step)
 	case step.Failure != nil && step.Failure.Abandoned:
 		return nil, c.awaitCancellation(step.Failure.RanFor)
 	case step.Failure != nil:
@@ -231,7 +266,7 @@ func (c *flowCall) checkpoint(o StepOptions, run func(context.Context) ([]byte, 
 	case !isVacant(step):
 		return nil, f.reject(c.step, sdk.MessageFlowOtherKind)
 	}
-	value, err := c.retry(o, run)
+	value, err := produce()
 	if err != nil {
 		return nil, err
 	}

@@ -32,6 +32,10 @@ type job struct {
 	ctx      context.Context
 	cancel   context.CancelCauseFunc
 	watched  watchedContext // what the handler gets; it needs no lock
+	stayedAt time.Duration  // when its flow last stayed through a wait, which starts the time limit again
+
+	// hooked is the handler's context if a hook has replaced that, for the log. It needs no lock.
+	hooked atomic.Pointer[context.Context]
 
 	fetchesBody bool // it has a large body that is not fetched yet, so its handler has not run
 
@@ -179,6 +183,9 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 		j.watched.Context, processed = k.engine.beginProcess(ctx, ProcessInfo{
 			Name: sdk.OpQueueProcess, Route: j.route, Headers: j.message.Headers, MessageID: j.id, Attempt: j.attempt,
 		})
+		if hooked := j.watched.Context; hooked != j.ctx {
+			j.hooked.Store(new(hooked))
+		}
 		if j.unique != "" {
 			j.watched.Context = context.WithValue(j.watched.Context, runningJobKey{}, j)
 		}
@@ -192,12 +199,12 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 }
 
 // attemptError returns what the hooks are told of an attempt: the handler's error, or the timeout if the handler has
-// noticed that and returned nil, which does not complete the job. A suspension is no error, and an interrupted step
-// that has fixed the outcome replaces the handler's result.
+// noticed that and returned nil, which does not complete the job. A suspension or hand-over is no error, and an
+// interrupted step that has fixed the outcome replaces the handler's result.
 func (k *QueueConsumer) attemptError(j *job, err error) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if j.suspended {
+	if j.suspended || j.blockedBy != nil && j.blockedBy.handsOver {
 		return nil
 	}
 	if j.blockedBy != nil {
@@ -350,7 +357,7 @@ func (k *QueueConsumer) timeoutAt(j *job) time.Duration {
 	if k.options.Timeout == 0 || j.unstarted {
 		return never
 	}
-	return j.since + min(k.options.Timeout, never/4)
+	return max(j.since, j.stayedAt) + min(k.options.Timeout, never/4)
 }
 
 // reviewTimeout enforces the time limit of a handler, and returns when to look again. The lock is held.
@@ -388,7 +395,11 @@ func (k *QueueConsumer) reportFailure(j *job, err error) {
 		k.alert(Event{Name: sdk.EventQueueRequestFailed, Route: j.route, Err: err}, details...)
 		return
 	}
-	k.engine.alert(Event{Name: sdk.EventQueueHandlerFailed, Route: j.route, Err: err}, details...)
+	ctx := context.Background()
+	if hooked := j.hooked.Load(); hooked != nil {
+		ctx = *hooked
+	}
+	k.engine.alertIn(ctx, Event{Name: sdk.EventQueueHandlerFailed, Route: j.route, Err: err}, details...)
 }
 
 // crash is the error of a handler that panicked or called runtime.Goexit.

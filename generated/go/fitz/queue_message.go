@@ -106,7 +106,7 @@ func (m *QueueMessage) Extend(ctx context.Context, reservation time.Duration) er
 // is cancelled or overdue, and then waits for the broker at most for the request timeout.
 func (m *QueueMessage) Complete(ctx context.Context) error {
 	d, op := m.delivery, &sdk.QueueCompleteOperation
-	if err := d.checkReplayed(); err != nil {
+	if err := d.prepareCompletion(); err != nil {
 		return in(op.Name, d.route, err)
 	}
 	completion, err := d.completion(ctx)

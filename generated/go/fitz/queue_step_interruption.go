@@ -15,6 +15,7 @@ type interruptedStep struct {
 	name       string
 	cause      error
 	divergence divergence // set if the run has diverged from its journal
+	handsOver  bool       // the worker is stopping, so the job is released instead
 }
 
 // block has the job snoozed when its handler returns, unless it has an outcome.
@@ -61,6 +62,10 @@ func (j *job) interrupts(err error) bool {
 
 // snoozeBlocked settles a job that has an interrupted step. The lock is held.
 func (k *QueueConsumer) snoozeBlocked(j *job) {
+	if j.blockedBy.handsOver {
+		k.decide(j, j.settlement(wire.QueueOutcomeRelease, ""))
+		return
+	}
 	snooze := j.settlement(wire.QueueOutcomeSnooze, "")
 	snooze.Delay, snooze.HasDelay = ceilMs(sdk.DefaultQueueStepPause), true
 	if j.hasDiverged() {

@@ -69,6 +69,7 @@ func (c *flowCall) sendInOrder(
 		return err
 	}
 	request.HasCall = c.storesEntryIn(s)
+	request.Generation, request.HasGeneration = f.generation, f.generation > 0 && s.has(wire.CapFlowJournal)
 	if err := s.require(op.NeedsOf(request)); err != nil {
 		return err
 	}

@@ -218,6 +218,7 @@ func (r *RPCRequest) serve(handler RPCHandler) (result []byte, err error) {
 	ctx, r.processed = r.session.engine.beginProcess(ctx, ProcessInfo{
 		Name: sdk.OpRPCProcess, Route: r.Route, Headers: r.Headers,
 	})
+	r.hooked = ctx
 	result, err = handler(ctx, r)
 	if err == nil && needsPipe(result) {
 		return nil, r.sendPipe(inBackground(r.ctx), result, nil)

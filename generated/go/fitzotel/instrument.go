@@ -6,8 +6,8 @@
 //
 // Each operation and each handler of a job or a call gets a span and a duration, named by the messaging conventions. The
 // trace context travels in the headers of jobs, stream records and calls, so a handler continues its sender's trace.
-// Polls and renewals make no spans. Counters report sent and consumed messages, reconnects, lease renewals, lost leases
-// and dropped notifications.
+// Each try of a flow's step gets a span below its handler's. Polls and renewals make no spans. Counters report sent and
+// consumed messages, reconnects, lease renewals, lost leases and dropped notifications.
 package fitzotel
 
 import (
@@ -68,7 +68,9 @@ func Instrument(options ...Option) fitz.Option {
 		config: c, tracer: c.tracers.Tracer(scope), metrics: newMetrics(c.meters.Meter(scope)),
 		routes: metricRoutes{named: map[string]bool{}},
 	}
-	return fitz.WithInstrumentation(fitz.Hooks{Begin: i.begin, Process: i.process, Inject: i.inject, Event: i.count})
+	return fitz.WithInstrumentation(fitz.Hooks{
+		Begin: i.begin, Process: i.process, Step: i.step, Inject: i.inject, Event: i.count,
+	})
 }
 
 // instrumentation implements the hooks.

@@ -30,6 +30,7 @@ type Operation struct {
 type moved struct {
 	count   int
 	headers []map[string]string // of received jobs
+	routes  []string            // likewise
 }
 
 // Messages returns how many messages the operation has tried to send, or has received for the program. The result is
@@ -50,6 +51,14 @@ func (o Operation) ReceivedHeaders() []map[string]string {
 	return o.moved.headers
 }
 
+// ReceivedRoutes is ReceivedHeaders for the queue of each job, which differs from Route if that has a wildcard.
+func (o Operation) ReceivedRoutes() []string {
+	if o.moved == nil {
+		return nil
+	}
+	return o.moved.routes
+}
+
 // ProcessInfo describes the job or call that a handler is about to get.
 type ProcessInfo struct {
 	Name      string            // OpQueueProcess or OpRPCProcess
@@ -58,6 +67,14 @@ type ProcessInfo struct {
 	MessageID uint64            // 0 for a call
 	Attempt   uint32            // counts from 1; 0 for a call
 	Server    string            // address of the broker
+}
+
+// StepInfo describes one try of the function of a flow's step.
+type StepInfo struct {
+	Route     string // of the job's queue
+	MessageID uint64 // of the job
+	Step      string // the counted name, such as "mail#2"; it belongs into spans and logs, never into a metric's labels
+	Try       int    // counts from 1 in each run of the handler
 }
 
 // Event is something that happened without being the result of a call. Its Name is one of the constants Event....
@@ -87,7 +104,13 @@ type Hooks struct {
 	// Process is called after Extract, right before the handler of a job or a call, in the handler's goroutine. The
 	// handler gets the context that it returns, which must be derived from ctx. The function gets the handler's error; a
 	// panic counts as one.
+	//
+	// The log record of a handler's failure has the handler's context, so a slog.Handler can add its trace or request ID.
 	Process func(ctx context.Context, info ProcessInfo) (context.Context, func(error))
+	// Step is called before each try of the function of a flow's step, in that function's goroutine, and not for a step
+	// that is replayed. The function gets the context that it returns, which must be derived from ctx. The returned
+	// function gets the try's error, and cannot change it; a panic counts as one.
+	Step func(ctx context.Context, info StepInfo) (context.Context, func(error))
 }
 
 // backgroundMark is the key of a context value. It marks requests that the SDK sends of its own accord.
@@ -139,6 +162,16 @@ type notable struct {
 	message string // of the record; empty: the event's name
 	details []any  // keys and values
 	alert   bool   // it goes to visibleLog
+
+	ctx context.Context // of the handler that the record is about, or nil
+}
+
+// logContext returns the context of the event's log record. The handler has usually returned by then.
+func (n notable) logContext() context.Context {
+	if n.ctx == nil {
+		return context.Background()
+	}
+	return context.WithoutCancel(n.ctx)
 }
 
 // event hands an event to the goroutine that logs it and calls the hook. It never waits.
@@ -146,8 +179,13 @@ func (c *engine) event(e Event, details ...any) { c.eventWithMessage("", e, deta
 
 // eventWithMessage is event for a log record whose message is not the event's name.
 func (c *engine) eventWithMessage(message string, e Event, details ...any) {
+	c.emit(notable{Event: e, message: message, details: details})
+}
+
+// emit is event with all that the log record has.
+func (c *engine) emit(n notable) {
 	select {
-	case c.events <- notable{Event: e, message: message, details: details}:
+	case c.events <- n:
 	default:
 	}
 }
@@ -196,6 +234,6 @@ func (c *engine) log(e notable) {
 	case sdk.EventStreamRecordsRemoved: // the reader has logged it
 	default:
 		attributes := []any{"route", e.Route, "count", e.Count, "error", e.Err}
-		log.Debug(cmp.Or(e.message, e.Name), append(attributes, e.details...)...)
+		log.DebugContext(e.logContext(), cmp.Or(e.message, e.Name), append(attributes, e.details...)...)
 	}
 }

@@ -1,6 +1,7 @@
 package fitz
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,7 @@ var (
 )
 
 // Flow is one run of a job's flow, which QueueMessage.Flow opens. Its calls are its methods and the functions Step,
-// Wait, First and Results, which have a value.
+// Wait, WaitUntil, First, FirstUntil and Results, which have a value.
 //
 // Each call has a name of up to 128 bytes (queue_step_name_bytes_max), under which its result is stored. Names are
 // counted, so that loops work: the second use of "mail" is the step "mail#2". Steps may run in several goroutines, but
@@ -33,7 +34,9 @@ type Flow struct {
 	opener string                    // the ID of the goroutine that runs the body
 	listed map[string]wire.QueueStep // the job's steps when the scope opened
 
-	positions map[string]int // of the listed steps, from 1
+	positions  map[string]int // of the listed steps, from 1
+	generation uint64         // of the listing, which a restart increments; 0 if the broker has shown none
+	graceful   flowCancel
 
 	given   context.Context // to QueueMessage.Flow
 	ctx     context.Context // of requests; its end cancels the running functions
@@ -59,6 +62,9 @@ type Flow struct {
 	swallowed int                     // calls that have failed because the scope has ended
 	unwinding bool                    // the body is left by a panic, because it ignores those errors
 
+	handedOver bool                           // the scope has ended because its worker is stopping
+	readAhead  map[string][]wire.QueueStepJob // the children of closed steps, until Results asks for them
+
 	calls         int         // how many steps and sends have begun
 	beforeFailure int         // how many had begun when the handler last got a failure or cancelled a call
 	running       []*flowCall // for which a function may hold back, in the order of their beginning
@@ -77,10 +83,14 @@ type Flow struct {
 // step or send first waits for those that were running when a step failed or was cancelled, for at most an hour
 // (queue_wait_join_max), so that an undo never overtakes the work that it undoes.
 //
+// After a graceful cancel of the job, the calls in progress or else the next one return a *FlowCancelled. body may then
+// clean up with further calls.
+//
 // Any other error of a call means that the flow has ended, and body should return it. No further step or child begins,
 // and Flow returns that error whatever body does:
 //
-//   - job.suspended: the job waits. That uses no attempt and is not logged.
+//   - job.suspended: the job waits, has restarted, or is left to another worker (see Client.RunUntilSignal). That uses
+//     no attempt and is not logged.
 //   - config.invalid: the call could not be replayed. The job becomes a dead letter whose reason says what to write.
 //     If the run has diverged from the journal, the job is delayed instead, without using an attempt.
 //   - A transient error, such as an outage or a full queue: the job is redelivered without using an attempt.
@@ -134,7 +144,7 @@ func (m *QueueMessage) openFlow(ctx context.Context) (*Flow, error) {
 	f := &Flow{
 		job: d.job, queue: serviceOf[*QueueClient](d.session.engine), opener: goroutineID(),
 		listed: map[string]wire.QueueStep{}, storing: make(chan struct{}, 1), functions: map[string]bool{},
-		positions: map[string]int{}, given: ctx,
+		positions: map[string]int{}, given: ctx, graceful: flowCancel{due: make(chan struct{})},
 	}
 	f.newFailures = failureHold{flow: f, busy: map[*flowCall]bool{}}
 	f.order.flow = f
@@ -149,6 +159,10 @@ func (m *QueueMessage) openFlow(ctx context.Context) (*Flow, error) {
 
 // close follows the end of the body, and returns the error that leaves the scope.
 func (f *Flow) close(err error) error {
+	failure := err
+	if f.isOwnCancel(err) { // it ends the job as a return does
+		failure = nil
+	}
 	f.gate.mu.Lock()
 	f.returned = true
 	f.stop()
@@ -158,16 +172,17 @@ func (f *Flow) close(err error) error {
 	}
 	settledByBody := f.cause == nil && f.job.unlessSettled(func() {}) != nil && f.ctx.Err() == nil
 	if f.journal.unreached.all > 0 && !settledByBody && f.checkEnd() == nil {
-		f.checkReplayed(err)
+		f.checkReplayed(failure)
 	}
 	f.succeeded = err == nil && f.cause == nil
 	failures := f.failures
+	limit, limitName := f.joinLimit()
 	f.gate.mu.Unlock()
-	if err == nil && !settledByBody {
-		err = f.storeFailures(failures)
+	if failure == nil && !settledByBody {
+		err = cmp.Or(f.storeFailures(failures), err)
 	}
-	if f.gate.close(f.ctx, f.job.consumer.engine) {
-		f.job.warnOfOverdueStep("queue_failure_join_max")
+	if f.gate.close(f.ctx, f.job.consumer.engine, limit) {
+		f.job.warnOfOverdueStep(limitName)
 	}
 	f.gate.mu.Lock()
 	defer f.gate.mu.Unlock()
@@ -187,7 +202,8 @@ func (f *Flow) admit(ctx context.Context, name string, claim func(inOpener bool)
 	f.gate.mu.Lock()
 	defer f.gate.mu.Unlock()
 	if err := f.checkActive(); err != nil {
-		if caller != f.opener && CodeOf(err) == sdk.CodeJobSuspended && len(f.waiting) > 0 { // not a lost reservation
+		waits := CodeOf(err) == sdk.CodeJobSuspended && len(f.waiting) > 0 && !f.handedOver // not a lost reservation
+		if waits && caller != f.opener {
 			f.warnOnce(name, sdk.MessageFlowAfterSuspension)
 		}
 		f.swallowed++
@@ -266,7 +282,8 @@ func (f *Flow) end(cause error) {
 	f.stop()
 	f.order.noteAwaited()
 	if !f.returned && f.ctx.Err() == nil { // otherwise close limits the time
-		f.overdue = f.job.consumer.engine.clock.AfterFunc(sdk.DefaultQueueFailureJoinMax, func() { f.cancel(cause) })
+		limit, _ := f.joinLimit()
+		f.overdue = f.job.consumer.engine.clock.AfterFunc(limit, func() { f.cancel(cause) })
 	}
 }
 

@@ -12,12 +12,13 @@ import (
 // which Wait and First can wait. Later runs skip send. Send all children in one call or commit, and send an empty batch
 // if there are none. A name can be sent again after its wait.
 //
-// send is not retried, and must make no call of the flow. Its error ends the flow.
+// send is not retried, and must make no call of the flow. Its error ends the flow. A graceful cancel of the job
+// keeps send from beginning, and does not interrupt it.
 func (f *Flow) Send(ctx context.Context, name string, send func(ctx context.Context, parent *QueueParent) error) error {
 	if send == nil {
 		return f.reject(name, "needs a function")
 	}
-	call, err := f.beginCall(ctx, name, false, f.names.beginSend)
+	call, err := f.beginCall(ctx, name, StepOptions{}, f.names.beginSend)
 	if err != nil {
 		return err
 	}
@@ -32,6 +33,8 @@ func (f *Flow) Send(ctx context.Context, name string, send func(ctx context.Cont
 	switch {
 	case err != nil:
 		return err
+	case step.Cancelled && step.Jobs == 0: // otherwise it was its wait that was cancelled
+		return call.replayCancel(step)
 	case isVacant(step):
 		return f.reject(call.step, sdk.MessageFlowSentNothing)
 	case step.Jobs == 0 && (step.Value != nil || step.TimedOut || len(step.Any) > 0): // unlike an empty batch
@@ -52,7 +55,10 @@ func (c *flowCall) sendChildren(send func(context.Context, *QueueParent) error) 
 		c.reportUnseen(nil)
 		return QueueStep{}, err
 	}
-	try := c.try(0, func(ctx context.Context) ([]byte, error) {
+	if hasFired(c.cancelDue()) {
+		return QueueStep{}, c.failWithCancel(false)
+	}
+	try := c.try(0, nil, func(ctx context.Context) ([]byte, error) {
 		return nil, send(ctx, &QueueParent{Route: f.job.route, ID: f.job.id, Step: c.step})
 	})
 	if CodeOf(try.err) == sdk.CodeQueueBadRequest {
@@ -64,7 +70,7 @@ func (c *flowCall) sendChildren(send func(context.Context, *QueueParent) error) 
 		return QueueStep{}, f.fail(c.step, try.err)
 	}
 	f.gate.update(func() { f.order.placeNew(&c.journaledCall) }) // as close as possible to the storing of its children
-	return c.read()
+	return c.readAfterFunction()
 }
 
 // incompleteMark returns the step whose failure records that a send lacks some of its children.
@@ -73,7 +79,7 @@ func incompleteMark(step string) string { return "incomplete:" + step }
 // markIfSentInPart follows a rejected request of a send's function. Later runs would skip a function that has sent
 // children before that, and lose the others.
 func (c *flowCall) markIfSentInPart() error {
-	step, err := c.read()
+	step, err := c.readAfterFunction()
 	if err != nil || step.Jobs == 0 {
 		return err
 	}
@@ -112,7 +118,7 @@ func ResultsWith[T any](ctx context.Context, flow *Flow, name string, codec Code
 	flow.beginWork()
 	defer flow.endWork()
 	var children []StepJob[T]
-	for listed, err := range flow.queue.StepJobs(flow.ctx, flow.job.route, flow.job.id, step, nil) {
+	for listed, err := range flow.childrenOf(step) {
 		if err != nil {
 			return nil, flow.failToRead(step, err)
 		}

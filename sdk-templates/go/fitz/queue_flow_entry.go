@@ -2,6 +2,7 @@ package fitz
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -26,7 +27,7 @@ func (c *journaledCall) askWithEntry(e *engine, entry *wire.QueueStepCall, hasEn
 	return ask()
 }
 
-// stepsRequest returns a STEPS for the call's step, without its entry.
+// stepsRequest returns a STEPS for the call's step, without the fields that need the capability flow_journal.
 func (c *flowCall) stepsRequest() wire.QueueStepsRequest {
 	j := c.flow.job
 	return wire.QueueStepsRequest{
@@ -34,24 +35,56 @@ func (c *flowCall) stepsRequest() wire.QueueStepsRequest {
 	}
 }
 
-// read stores the call's entry, and returns its step from the broker. One that does not exist is open.
-func (c *flowCall) read() (QueueStep, error) {
+// journaledRequest is stepsRequest with the call's entry and the other fields of that capability.
+func (c *flowCall) journaledRequest(shield, stopping bool) wire.QueueStepsRequest {
+	request := c.stepsRequest()
+	request.Call, request.HasCall = c.entry, !c.added
+	request.Shield, request.HasShield = shield, shield
+	request.Stopping, request.HasStopping = stopping, stopping
+	return request
+}
+
+// readBeforeFunction is read for a function that would begin next. It fails with errCancelDue if a graceful cancel
+// forbids that, and ends the scope if another worker takes over.
+func (c *flowCall) readBeforeFunction() (QueueStep, error) {
+	return c.read(c.journaledRequest(c.shield, c.flow.isStopping()))
+}
+
+// readAfterFunction is read for a send whose function has run, so that nothing is left to cancel or to hand over.
+func (c *flowCall) readAfterFunction() (QueueStep, error) {
+	return c.read(c.journaledRequest(true, false))
+}
+
+// read stores the call's entry, and returns its step from the broker. One that does not exist is open. A broker without
+// journals gets stepsRequest instead of request.
+func (c *flowCall) read(request wire.QueueStepsRequest) (QueueStep, error) {
 	f, j, op := c.flow, c.flow.job, &sdk.QueueStepsOperation
 	f.beginWork()
 	defer f.endWork()
-	e, request := j.consumer.engine, c.stepsRequest()
+	e := j.consumer.engine
 	var reply wire.QueueStepsReply
+	var err error
 	c.session = e.latestSession()
-	err := c.askWithEntry(e, &request.Call, &request.HasCall, func() error {
-		return e.ask(f.ctx, op, j.route, &request, &reply)
-	})
-	if CodeOf(err) == sdk.CodeQueueInflightExpired {
-		err = j.loseReservation("step", c.step, err)
+	journaled := c.session.has(wire.CapFlowJournal)
+	if journaled {
+		err = e.ask(f.ctx, op, j.route, &request, &reply)
 	}
-	if err != nil {
+	if !journaled || CodeOf(err) == sdk.CodeConnUnsupported {
+		c.session, request = e.latestSession(), c.stepsRequest()
+		err = e.ask(f.ctx, op, j.route, &request, &reply)
+	}
+	c.clock = reply.Clock
+	switch code := CodeOf(err); {
+	case code == sdk.CodeQueueJobCancelled:
+		f.graceful.announce()
+		return QueueStep{}, errCancelDue
+	case code == sdk.CodeQueueInflightExpired:
+		return QueueStep{}, f.fail(c.step, j.loseReservation(op, fmt.Sprintf("step %q", c.step), err))
+	case err != nil:
 		return QueueStep{}, f.fail(c.step, err)
-	}
-	if len(reply.Steps) == 0 {
+	case reply.HandOver:
+		return QueueStep{}, f.handOver(c.step)
+	case len(reply.Steps) == 0:
 		return QueueStep{State: QueueStepStateOpen}, nil
 	}
 	return f.withValue(reply.Steps[0])
@@ -61,8 +94,7 @@ func (c *flowCall) read() (QueueStep, error) {
 // it. It ignores errors: the renewals notice a lost reservation, and the step's result carries the entry again.
 func (c *flowCall) resendEntry(ctx context.Context) {
 	j := c.flow.job
-	e, request := j.consumer.engine, c.stepsRequest()
-	request.Call, request.HasCall = c.entry, true
+	e, request := j.consumer.engine, c.journaledRequest(true, false)
 	for {
 		s, err := e.ready(ctx, 0, never)
 		if err != nil {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"sync"
 	"time"
-
-	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
 // insideStep is the context key that marks the function of one of a flow's steps.
@@ -25,10 +23,10 @@ func (g *stepGate) endStep() {
 }
 
 // close lets the steps in flight finish.
-func (g *stepGate) close(ctx context.Context, c *engine) (overdue bool) {
+func (g *stepGate) close(ctx context.Context, c *engine, limit time.Duration) (overdue bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	overdue, _ = g.join(ctx, c, sdk.DefaultQueueFailureJoinMax, func() bool { return false })
+	overdue, _ = g.join(ctx, c, limit, func() bool { return false })
 	return overdue
 }
 

@@ -1,6 +1,7 @@
 package fitz
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -20,9 +21,13 @@ func (f *Flow) listSteps() error {
 		var r wire.QueueStepsReply
 		err := f.queue.ask(f.ctx, &e, &request, &r)
 		extraPatience = max(extraPatience, r.ExtraPatience)
+		f.generation = cmp.Or(f.generation, r.Generation)
 		return listingPage[wire.QueueStep, string]{items: r.Steps, more: r.HasNext, next: r.Next, hasNext: r.HasNext}, err
 	})
 	for step, err := range steps {
+		if CodeOf(err) == sdk.CodeQueueInflightExpired { // the job has restarted in another run
+			err = f.job.loseReservation(e.op, "the flow", err)
+		}
 		if err != nil {
 			return f.fail("", err)
 		}

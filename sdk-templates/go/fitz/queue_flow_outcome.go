@@ -47,7 +47,7 @@ func (e *StepFailed) Error() string {
 
 // stepFailure is a failure that a flow has returned to its handler.
 type stepFailure struct {
-	public   *StepFailed
+	public   error // a *StepFailed, or a *FlowCancelled
 	step     string
 	record   wire.QueueStepFailure
 	entry    *journaledCall // nil unless it is new, and that of a call
@@ -56,6 +56,8 @@ type stepFailure struct {
 	original error          // of the function; nil if an earlier run has stored the failure
 	final    bool           // the error was final, or the step has used its own attempts
 	stored   bool           // it belongs to the consumer's lock
+
+	cancelled bool // it is the job's graceful cancel
 }
 
 // flowScope is what a job knows of its flow. It belongs to the consumer's lock.

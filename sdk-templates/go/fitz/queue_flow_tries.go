@@ -13,8 +13,11 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
+// stepFunction is the function of a step or send, whose value is encoded.
+type stepFunction func(context.Context) ([]byte, error)
+
 // retry tries the step's function until it returns a value, or the step has failed.
-func (c *flowCall) retry(o StepOptions, run func(context.Context) ([]byte, error)) ([]byte, error) {
+func (c *flowCall) retry(o StepOptions, run stepFunction) ([]byte, error) {
 	f := c.flow
 	byDefault := min(sdk.DefaultFlowStepAttempts, cmp.Or(f.job.message.MaxAttempts, sdk.DefaultFlowStepAttempts))
 	attempts := cmp.Or(o.Attempts, int(byDefault))
@@ -27,7 +30,11 @@ func (c *flowCall) retry(o StepOptions, run func(context.Context) ([]byte, error
 		if c.ctx.Err() != nil {
 			return nil, c.abandon()
 		}
-		try := c.try(o.Timeout, run)
+		cancelDue := c.cancelDue()
+		if hasFired(cancelDue) {
+			return nil, c.failWithCancel(false)
+		}
+		try := c.try(o.Timeout, cancelDue, c.withStepHook(attempt, run))
 		_, crashed := try.err.(*crash)
 		unencodable, isUnencodable := try.err.(sdk.UnencodableValue)
 		_, final := errors.AsType[*finalError](try.err)
@@ -40,20 +47,65 @@ func (c *flowCall) retry(o StepOptions, run func(context.Context) ([]byte, error
 			return nil, f.reject(c.step, fmt.Sprint("has a value that cannot be stored: ", unencodable.Err))
 		case c.ctx.Err() != nil:
 			return nil, c.abandon()
+		case hasFired(cancelDue):
+			return nil, c.failWithCancel(try.stillRunning)
 		}
 		failure = c.describe(try, o.Timeout)
 		if final || try.stillRunning || attempt == attempts {
 			failure.final = final || attempt == o.Attempts
-			c.holdNewFailure()
-			if c.ctx.Err() != nil {
-				return nil, c.abandon()
-			}
-			return nil, c.noteFailure(failure)
+			return nil, c.returnFailure(failure)
 		}
-		engine := f.job.consumer.engine
-		f.beginWork()
-		f.pause(c.ctx, engine.delay(sdk.DefaultFlowStepBackoff, attempt-1))
-		f.endWork()
+		if err := c.backOff(f.job.consumer.engine.delay(sdk.DefaultFlowStepBackoff, attempt-1)); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// backOff waits until the next try is due or cannot begin. It fails if a stopping worker hands the job over instead.
+func (c *flowCall) backOff(d time.Duration) error {
+	f := c.flow
+	f.beginWork()
+	defer f.endWork()
+	passed, stop := after(f.job.consumer.engine.clock, d)
+	defer stop()
+	for stopping := f.job.consumer.set.stopping.Done(); ; stopping = nil {
+		due := false
+		select {
+		case <-passed:
+			due = true
+		case <-stopping:
+		case <-c.cancelDue():
+			return nil
+		case <-c.ctx.Done():
+			return nil
+		case <-f.active.Done():
+			return nil
+		}
+		if hasFired(stopping) {
+			if err := c.offerHandOver(); err != nil {
+				return err
+			}
+		}
+		if due {
+			return nil
+		}
+	}
+}
+
+// withStepHook returns the function of one try, inside Hooks.Step if the client has that.
+func (c *flowCall) withStepHook(try int, run stepFunction) stepFunction {
+	j := c.flow.job
+	hook := j.consumer.engine.options.hooks.Step
+	if hook == nil {
+		return run
+	}
+	return func(ctx context.Context) (_ []byte, err error) {
+		ctx, end := hook(ctx, StepInfo{Route: j.route, MessageID: j.id, Step: c.step, Try: try})
+		if end != nil {
+			err = errCrashed // unless run returns
+			defer func() { end(err) }()
+		}
+		return run(ctx)
 	}
 }
 
@@ -76,7 +128,8 @@ type tryResult struct {
 }
 
 // try calls a function once. It has a goroutine of its own, so that one which ignores its cancellation can be left.
-func (c *flowCall) try(timeout time.Duration, run func(context.Context) ([]byte, error)) (result tryResult) {
+// The closing of cancelDue, which may be nil, cancels it as its timeout does.
+func (c *flowCall) try(timeout time.Duration, cancelDue <-chan struct{}, run stepFunction) (result tryResult) {
 	f, clock := c.flow, c.flow.job.consumer.engine.clock
 	ctx, cancel := context.WithCancelCause(context.WithValue(c.ctx, insideStep{&f.gate}, true))
 	defer cancel(nil)
@@ -90,25 +143,31 @@ func (c *flowCall) try(timeout time.Duration, run func(context.Context) ([]byte,
 	f.beginWork()
 	defer f.endWork()
 	go f.runFunction(watched, run, done)
-	result = c.awaitFunction(ctx, done)
+	result = c.awaitFunction(ctx, cancel, cancelDue, done)
 	if ctx.Err() == nil {
 		return result
 	}
 	result.timedOut = context.Cause(ctx) == errTimedOut
-	trusted := result.timedOut || !watched.noticed.Load() || f.job.consumer.options.CompleteOnReturn
+	_, recalled := context.Cause(ctx).(*FlowCancelled)
+	trusted := result.timedOut || recalled || !watched.noticed.Load() || f.job.consumer.options.CompleteOnReturn
 	if result.err == nil && !trusted { // the value may be a placeholder
 		result.err = ctx.Err()
 	}
 	return result
 }
 
-// awaitFunction returns the result of a function that runs under ctx.
-func (c *flowCall) awaitFunction(ctx context.Context, done <-chan tryResult) tryResult {
+// awaitFunction returns the result of a function that runs under ctx, which it cancels when cancelDue is closed.
+func (c *flowCall) awaitFunction(
+	ctx context.Context, cancel context.CancelCauseFunc, cancelDue <-chan struct{}, done <-chan tryResult,
+) tryResult {
 	for lost := c.session.done; ; lost = nil {
 		select {
 		case result := <-done:
 			return result
 		case <-ctx.Done():
+			return c.awaitCancelled(ctx, done)
+		case <-cancelDue:
+			cancel(&FlowCancelled{Step: c.step})
 			return c.awaitCancelled(ctx, done)
 		case <-lost:
 			go c.resendEntry(ctx)
@@ -117,7 +176,7 @@ func (c *flowCall) awaitFunction(ctx context.Context, done <-chan tryResult) try
 }
 
 // runFunction calls the function of a step or send, and reports its end however that comes.
-func (f *Flow) runFunction(ctx context.Context, run func(context.Context) ([]byte, error), done chan<- tryResult) {
+func (f *Flow) runFunction(ctx context.Context, run stepFunction, done chan<- tryResult) {
 	id := goroutineID()
 	f.gate.update(func() { f.functions[id] = true })
 	var result tryResult

@@ -22,9 +22,9 @@ type FlowSignal[T any] struct {
 }
 
 // Wait returns the next signal of a name, which QueueClient.Signal sends, or nil after the timeout. The timeout counts
-// from the first run that gets here, is rounded up to milliseconds, and is at most a year. Zero means no timeout, and a
-// negative one has passed. A deadline of ctx is no substitute, because no code runs while the job waits: a wait
-// without a timeout is rejected if the flow's code has set one.
+// from the first run that gets here, is rounded up to milliseconds, and is at most 100 years
+// (queue_flow_wait_ms_max). Zero means no timeout, and a negative one has passed. A deadline of ctx is no substitute,
+// because no code runs while the job waits: a wait without a timeout is rejected if the flow's code has set one.
 //
 // The value is read as JSON, and a []byte as it is. A string or an any also takes text that is not JSON. An empty value
 // is the empty string, or else null.
@@ -33,6 +33,9 @@ type FlowSignal[T any] struct {
 // have begun finish first, for at most an hour (queue_wait_join_max). No call may begin during a wait, so wait for one
 // thing after another, or use First. A wait cannot watch for a signal in the background, because nothing runs while
 // the job is suspended. The worker therefore warns of a suspension by another goroutine than the flow's own.
+//
+// A run that has replayed many steps (queue_stay_steps_min) may stay in its worker through a short wait, and Wait then
+// returns the result directly. After a graceful cancel of the job, Wait fails with a *FlowCancelled.
 func Wait[T any](ctx context.Context, flow *Flow, name string, timeout time.Duration) (*FlowSignal[T], error) {
 	return WaitWith(ctx, flow, name, flowCodec[T]{}, timeout)
 }
@@ -48,14 +51,14 @@ func (f *Flow) Wait(ctx context.Context, name string, timeout time.Duration) (*F
 func WaitWith[T any](
 	ctx context.Context, flow *Flow, name string, codec Codec[T], timeout time.Duration,
 ) (*FlowSignal[T], error) {
-	result, err := flow.wait(ctx, &flowWait{name: name, timeout: timeout, timed: timeout != 0})
+	result, err := flow.wait(ctx, &flowWait{name: name, waitLimit: lasting(timeout)})
 	return signalOf(flow, codec, result, err)
 }
 
 // Sleep suspends the job as Wait does, until a duration has passed since the first run that got here. A signal with the
 // name ends the sleep early.
 func (f *Flow) Sleep(ctx context.Context, name string, duration time.Duration) error {
-	_, err := f.wait(ctx, &flowWait{name: name, timeout: duration, timed: true, sleeps: true})
+	_, err := f.wait(ctx, &flowWait{name: name, waitLimit: waitLimit{timed: true, timeout: duration}, sleeps: true})
 	return err
 }
 
@@ -74,7 +77,7 @@ func (f *Flow) First(ctx context.Context, names []string, timeout time.Duration)
 func FirstWith[T any](
 	ctx context.Context, flow *Flow, names []string, codec Codec[T], timeout time.Duration,
 ) (*FlowSignal[T], error) {
-	result, err := flow.first(ctx, names, timeout)
+	result, err := flow.first(ctx, names, lasting(timeout))
 	return signalOf(flow, codec, result, err)
 }
 
@@ -83,6 +86,7 @@ type waitResult struct {
 	name, step string
 	value      []byte
 	timedOut   bool
+	cancelled  bool // by a graceful cancel of the job
 }
 
 func signalOf[T any](f *Flow, codec Codec[T], result waitResult, err error) (*FlowSignal[T], error) {
@@ -99,14 +103,14 @@ func signalOf[T any](f *Flow, codec Codec[T], result waitResult, err error) (*Fl
 // flowWait is a wait for one step.
 type flowWait struct {
 	journaledCall
+	waitLimit
 	name, step string
-	timeout    time.Duration
-	timed      bool
 	sleeps     bool
 	anyOf      []string
 	answered   bool // the listing shows that it cannot suspend the job
 	holdsBack  bool // other calls may be running
 	cancelable bool // the flow's code has made its context, and so may cancel it
+	cleansUp   bool // it has begun after the handler got a FlowCancelled
 }
 
 func (f *Flow) wait(ctx context.Context, w *flowWait) (waitResult, error) {
@@ -124,11 +128,11 @@ func (f *Flow) wait(ctx context.Context, w *flowWait) (waitResult, error) {
 }
 
 // first waits for the step that stores the winner, and then for the winner.
-func (f *Flow) first(ctx context.Context, names []string, timeout time.Duration) (waitResult, error) {
+func (f *Flow) first(ctx context.Context, names []string, limit waitLimit) (waitResult, error) {
 	if len(names) == 0 {
 		return waitResult{}, f.reject("", "first needs at least one name")
 	}
-	w := &flowWait{name: "first:" + slices.Min(names), timeout: timeout, timed: timeout != 0}
+	w := &flowWait{name: "first:" + slices.Min(names), waitLimit: limit}
 	nameOf := map[string]string{} // by step
 	err := f.beginWait(ctx, w, func(inOpener bool) (step, sentence string) {
 		for _, name := range names {
@@ -150,10 +154,10 @@ func (f *Flow) first(ctx context.Context, names []string, timeout time.Duration)
 	}
 	w.anyOf = slices.Sorted(maps.Keys(nameOf))
 	result, err := f.await(w, &w.journaledCall)
-	if err != nil || result.timedOut {
+	if err != nil || result.timedOut || result.cancelled {
 		return f.endWait(w, result, err)
 	}
-	winner := &flowWait{name: nameOf[string(result.value)]}
+	winner := &flowWait{name: nameOf[string(result.value)], cleansUp: w.cleansUp}
 	if winner.name == "" {
 		return waitResult{}, f.reject(w.step, sdk.MessageFlowOtherKind)
 	}
@@ -171,7 +175,7 @@ func (f *Flow) first(ctx context.Context, names []string, timeout time.Duration)
 func (f *Flow) beginWait(
 	ctx context.Context, w *flowWait, claim func(inOpener bool) (step, sentence string),
 ) (err error) {
-	const longest = bounds.QueueRetryDelayMsMax * time.Millisecond
+	const longest = bounds.QueueFlowWaitMsMax * time.Millisecond
 	if w.timeout > longest {
 		return f.reject(w.name, fmt.Sprintf("waits at most %v, not %v", longest, w.timeout))
 	}
@@ -182,7 +186,7 @@ func (f *Flow) beginWait(
 	}
 	_, err = f.admit(ctx, w.name, func(inOpener bool) (sentence string) {
 		w.step, sentence = claim(inOpener)
-		w.key, w.threaded = callKey{w.step, true}, !inOpener
+		w.key, w.threaded, w.cleansUp = callKey{w.step, true}, !inOpener, f.graceful.seen.Load()
 		if sentence = f.checkDuringWait(w.key, sentence); sentence != "" {
 			return sentence
 		}
@@ -249,18 +253,21 @@ func (f *Flow) holdBack(ctx context.Context, number int, enough func() bool) {
 // entry of call, which is nil for the winner of a first.
 func (f *Flow) await(w *flowWait, call *journaledCall) (waitResult, error) {
 	j, listed := f.job, f.listed[w.step]
+	if listed.Cancelled {
+		return waitResult{step: w.step, cancelled: true}, nil
+	}
 	if listed.HasFailure {
 		return waitResult{}, f.reject(w.step, sdk.MessageFlowOtherKind)
 	}
 	if listed.Closed {
 		step, err := f.withValue(listed)
-		return waitResult{w.name, w.step, step.Value, step.TimedOut}, err
+		return waitResult{name: w.name, step: w.step, value: step.Value, timedOut: step.TimedOut}, err
 	}
 	var failures int
 	f.gate.update(func() {
 		f.gate.steps++                                                  // the end of the scope holds back for the answer
 		if f.journal.unreached.all == 0 || call != nil && !w.answered { // a replay stores no failure
-			failures = f.failures
+			failures = f.failuresBefore(w)
 		}
 	})
 	defer f.gate.endStep()
@@ -273,17 +280,28 @@ func (f *Flow) await(w *flowWait, call *journaledCall) (waitResult, error) {
 		return waitResult{}, err
 	}
 	defer j.trackWait(f.ctx, w.step)()
-	value, done, err := j.sendAwait(f.ctx, wire.QueueAwaitStepRequest{
-		Name: w.step, Timeout: ceilMs(max(w.timeout, 0)), HasTimeout: w.timed, Any: w.anyOf, HasAny: w.anyOf != nil,
-		ResetAttempts: true, HasResetAttempts: true,
-	}, call)
-	if CodeOf(err) == sdk.CodeJobSuspended {
+	request := wire.QueueAwaitStepRequest{
+		Name: w.step, Any: w.anyOf, HasAny: w.anyOf != nil, ResetAttempts: true, HasResetAttempts: true,
+	}
+	w.waitLimit.addTo(&request)
+	reply, err := j.sendAwait(f.ctx, request, f.longestStay(), call)
+	if reply.Stayed {
+		f.noteStay()
+	}
+	if err == nil {
+		err = j.session.engine.fetchValue(f.ctx, j.route, valueFields{&reply.Value, &reply.ValueFile, &reply.HasValueFile})
+	}
+	switch CodeOf(err) {
+	case sdk.CodeJobSuspended:
 		f.warnOfSuspension(w)
+	case sdk.CodeQueueJobCancelled:
+		f.graceful.announce()
+		return waitResult{step: w.step, cancelled: true}, nil
 	}
 	if err != nil {
 		return waitResult{}, f.failToRead(w.step, err)
 	}
-	return waitResult{w.name, w.step, value, !done}, nil
+	return waitResult{name: w.name, step: w.step, value: reply.Value, timedOut: reply.State != wire.QueueAwaitStateDone}, nil
 }
 
 // endWait returns a wait's result in its turn, if it has one, and then lets calls begin again.
@@ -299,5 +317,8 @@ func (f *Flow) endWait(w *flowWait, result waitResult, err error) (waitResult, e
 	f.order.take(&w.journaledCall)
 	f.waiting = slices.DeleteFunc(f.waiting, func(step string) bool { return step == w.step })
 	f.order.leave(&w.journaledCall)
+	if result.cancelled {
+		return result, f.noteStoredCancel(result.step, false)
+	}
 	return result, f.checkEnd()
 }

@@ -19,9 +19,12 @@ func (set *consumerSet) recall(_ *session, value []byte) error {
 		return violation("a recall of jobs", err)
 	}
 	for _, k := range set.all() {
-		if m.Paused {
+		switch {
+		case m.Paused:
 			k.releaseUnstarted(m.MessageIds)
-		} else {
+		case m.Graceful:
+			k.recallGracefully(m.MessageIds)
+		default:
 			k.recall(m.MessageIds)
 		}
 	}

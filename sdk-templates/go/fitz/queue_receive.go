@@ -50,6 +50,7 @@ func (s *session) take(
 			received.count = len(taken)
 			for _, d := range taken {
 				received.headers = append(received.headers, d.message.Headers)
+				received.routes = append(received.routes, d.route)
 			}
 		}
 		err = in(takeOperation.Name, t.selector, err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -12,40 +13,44 @@ import (
 
 var errWaitInFlight = errors.New("the handler returned during its flow's wait")
 
-// sendAwait returns the value of a step that is done, and whether it is. call is nil for a wait without an entry.
+// sendAwait sends AWAIT_STEP, and fails with job.suspended unless the run continues. Only the first request offers to
+// stay, if stay is positive. call is nil for a wait without an entry.
 func (j *job) sendAwait(
-	ctx context.Context, request wire.QueueAwaitStepRequest, call *journaledCall,
-) (value []byte, ok bool, _ error) {
-	var reply wire.QueueAwaitStepReply
-	err := j.askAwait(ctx, request, call, &reply)
-	if err == nil {
-		err = j.session.engine.fetchValue(ctx, j.route, valueFields{&reply.Value, &reply.ValueFile, &reply.HasValueFile})
+	ctx context.Context, request wire.QueueAwaitStepRequest, stay time.Duration, call *journaledCall,
+) (reply wire.QueueAwaitStepReply, _ error) {
+	e, op := j.session.engine, &sdk.QueueAwaitStepOperation
+	request.Route, request.MessageID, request.Token = j.route, j.id, j.token
+	send := func(ctx context.Context) error {
+		if offered := stay; offered > 0 {
+			stay = 0
+			return j.askToStay(ctx, request, offered, &reply)
+		}
+		return e.exchange(ctx, op, j.route, &request, &reply, 0)
 	}
-	if err != nil {
-		return nil, false, err
-	}
-	return reply.Value, reply.State == wire.QueueAwaitStateDone, nil
+	err := j.askToSuspend(op, request.Name, func() error {
+		err := call.askWithEntry(e, &request.Call, &request.HasCall, func() error {
+			return e.acrossSessions(ctx, op, j.route, send)
+		})
+		if err == nil && reply.State == wire.QueueAwaitStateSuspended {
+			return j.suspend(op, fmt.Sprintf("the job waits for its step %q", request.Name))
+		}
+		return err
+	})
+	return reply, err
 }
 
-// askAwait sends AWAIT, and gives the delivery an outcome unless it is certain that the job still runs.
-func (j *job) askAwait(
-	ctx context.Context, request wire.QueueAwaitStepRequest, call *journaledCall, reply *wire.QueueAwaitStepReply,
-) error {
-	op, name := &sdk.QueueAwaitStepOperation, request.Name
-	request.Route, request.MessageID, request.Token = j.route, j.id, j.token
+// askToSuspend calls ask, whose request for a step may end the reservation. It gives the delivery an outcome unless it
+// is certain that the job still runs.
+func (j *job) askToSuspend(op *sdk.Operation, name string, ask func() error) error {
 	if err := j.beginCommit(); err != nil { // like a commit, it can be why a KEEP is rejected
 		return in(op.Name, j.route, err)
 	}
 	defer j.endCommit(false)
-	err := call.askWithEntry(j.session.engine, &request.Call, &request.HasCall, func() error {
-		return j.session.engine.askAcrossSessions(ctx, op, j.route, &request, reply)
-	})
+	err := ask()
 	switch code := CodeOf(err); {
-	case err == nil && reply.State == wire.QueueAwaitStateSuspended:
-		err = j.suspend(fmt.Sprintf("the job waits for its step %q", name))
-	case err == nil:
+	case err == nil || code == sdk.CodeJobSuspended:
 	case code == sdk.CodeQueueInflightExpired || code == sdk.CodeQueueMessageNotFound:
-		err = j.loseReservation("the wait for step", name, err)
+		err = j.loseReservation(op, fmt.Sprintf("the wait for step %q", name), err)
 	case isContext(err) && j.ctx.Err() == nil:
 		j.consumer.failCancelledWait(j, name)
 	case OutcomeOf(err) != sdk.OutcomeRejected:
@@ -55,13 +60,13 @@ func (j *job) askAwait(
 }
 
 // loseReservation ends a delivery whose token the broker has rejected before a call, and returns job.suspended.
-func (j *job) loseReservation(call, step string, rejection error) error {
-	err := j.suspend(fmt.Sprintf("the reservation had ended before %s %q: %s", call, step, CodeOf(rejection)))
+func (j *job) loseReservation(op *sdk.Operation, call string, rejection error) error {
+	err := j.suspend(op, fmt.Sprintf("the reservation had ended before %s: %s", call, CodeOf(rejection)))
 	j.postRelease() // a cancelled job holds its group until then
 	return err
 }
 
-// pendingWait is a flow's AWAIT_STEP in flight.
+// pendingWait is a flow's AWAIT_STEP or RESTART in flight.
 type pendingWait struct {
 	ctx  context.Context
 	name string
@@ -107,8 +112,8 @@ func (k *QueueConsumer) failCancelledWait(j *job, name string) {
 }
 
 // suspend notes that the broker has ended the reservation, cancels the handler, and returns job.suspended.
-func (j *job) suspend(text string) error {
-	err := in(sdk.OpQueueAwaitStep, j.route, local(sdk.CodeJobSuspended, text, nil))
+func (j *job) suspend(op *sdk.Operation, text string) error {
+	err := in(op.Name, j.route, local(sdk.CodeJobSuspended, text, nil))
 	j.consumer.mu.Lock()
 	defer j.consumer.mu.Unlock()
 	j.decided, j.imposed, j.suspended = true, false, true

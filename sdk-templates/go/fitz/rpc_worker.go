@@ -41,7 +41,8 @@ type RPCRequest struct {
 	id        uuid
 	ctx       context.Context
 	cancel    context.CancelFunc
-	processed func(error) // of Hooks.Process, or nil
+	processed func(error)     // of Hooks.Process, or nil
+	hooked    context.Context // what the handler has got, for the log; nil until then
 
 	sending  chan struct{} // holds something while a frame is sent, and for good behind the last one
 	sequence uint64
@@ -437,7 +438,7 @@ func (w *RPCWorker) ending(r *RPCRequest, result []byte, err error) [][]byte {
 		err = fmt.Errorf("the result has %d bytes, and a frame at most %d", len(result), most)
 	}
 	if err != nil {
-		w.engine.event(Event{Name: sdk.EventRPCHandlerFailed, Route: r.Route, Err: err})
+		w.engine.emit(notable{Event: Event{Name: sdk.EventRPCHandlerFailed, Route: r.Route, Err: err}, ctx: r.hooked})
 		return [][]byte{wire.AppendCoded(nil, wire.CodeRPCBackendError, fmt.Sprint(err))} // which survives a nil pointer
 	}
 	if _, ambiguous := failure(result); ambiguous {

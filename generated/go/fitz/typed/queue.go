@@ -6,6 +6,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"reflect"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -61,7 +63,16 @@ func (h handle[T]) consume(ctx context.Context, handler Handler[T], o *fitz.Cons
 	if h.checksConsumer {
 		ctx = sdk.WithConsumerCheck(ctx)
 	}
-	return h.client.Queue().Consume(ctx, h.route, handler.untyped(h), o)
+	return h.client.Queue().Consume(sdk.WithBodyEncoder(ctx, h.encodeRestart), h.route, handler.untyped(h), o)
+}
+
+// encodeRestart returns the body with which a flow of the handle's queue restarts.
+func (h handle[T]) encodeRestart(value any) ([]byte, error) {
+	job, ok := value.(T)
+	if !ok && value != any(job) { // nil is the zero value of an interface
+		return nil, fmt.Errorf("the queue's jobs have the type %v, not %T", reflect.TypeFor[T](), value)
+	}
+	return h.codec.Encode(job)
 }
 
 // Get returns a job's record.
@@ -178,6 +189,11 @@ func (s sender[T]) SendEntries(
 		encoded[i] = entry.QueueEntry
 	}
 	return s.client.Queue().SendMany(ctx, s.route, encoded, o)
+}
+
+// Cancel cancels a job, as fitz.QueueClient.Cancel does. With the option Graceful, its flow cleans up first.
+func (s sender[T]) Cancel(ctx context.Context, id uint64, o *fitz.QueueCancelOptions) error {
+	return s.client.Queue().Cancel(ctx, s.route, id, o)
 }
 
 // RetryDead requeues a dead letter, as fitz.QueueClient.RetryDead does.

@@ -82,6 +82,24 @@ func (i *instrumentation) countMessages(ctx context.Context, op fitz.Operation, 
 	}
 }
 
+// countByQueue adds the messages of an operation to its counter. Received jobs count for their own queues, and not for
+// the selector.
+func (i *instrumentation) countByQueue(ctx context.Context, op fitz.Operation, err error) {
+	routes := op.ReceivedRoutes()
+	if len(routes) == 0 {
+		i.countMessages(ctx, op, op.Messages(), err)
+		return
+	}
+	counts := map[string]int{}
+	for _, route := range routes {
+		counts[route]++
+	}
+	for route, count := range counts {
+		op.Route = route
+		i.countMessages(ctx, op, count, err)
+	}
+}
+
 // count adds an event to its counter, if it has one.
 func (m *metrics) count(e fitz.Event) {
 	ctx, labels := context.Background(), metric.WithAttributes(system)

@@ -38,7 +38,7 @@ func (i *instrumentation) begin(ctx context.Context, op fitz.Operation) (context
 				span.AddLink(link)
 			}
 		}
-		i.countMessages(ctx, op, op.Messages(), err)
+		i.countByQueue(ctx, op, err)
 		end(err)
 	}
 }
@@ -63,6 +63,28 @@ func (i *instrumentation) process(ctx context.Context, info fitz.ProcessInfo) (c
 	}
 }
 
+// step starts the span of one try of a step's function. It has no metric, because the names of steps contain IDs.
+func (i *instrumentation) step(ctx context.Context, info fitz.StepInfo) (context.Context, func(error)) {
+	ctx, span := i.tracer.Start(ctx, fitz.SpanPrefix+fitz.OpQueueStep, trace.WithSpanKind(trace.SpanKindInternal),
+		trace.WithAttributes(system,
+			attribute.String(fitz.AttributeOperation, fitz.OpQueueStep),
+			attribute.String(fitz.AttributeDestination, info.Route),
+			attribute.String(fitz.AttributeMessageID, strconv.FormatUint(info.MessageID, 10)),
+			attribute.String(fitz.AttributeStepName, info.Step),
+			attribute.Int(fitz.AttributeStepTry, info.Try)))
+	return ctx, func(err error) { endSpan(span, err) }
+}
+
+// endSpan ends a span with the error of its work, which may be nil.
+func endSpan(span trace.Span, err error) {
+	if err != nil {
+		span.SetAttributes(attribute.String(fitz.AttributeErrorType, errorType(err)))
+		// Sprint survives a nil pointer, and exporters reject a batch with invalid UTF-8.
+		span.SetStatus(codes.Error, strings.ToValidUTF8(fmt.Sprint(err), "\uFFFD"))
+	}
+	span.End()
+}
+
 // linkTo returns a link to the span that sent these headers. It is invalid if they have no trace context.
 func (i *instrumentation) linkTo(headers map[string]string) trace.Link {
 	return trace.LinkFromContext(i.currentPropagator().Extract(context.Background(), propagation.MapCarrier(headers)))
@@ -83,12 +105,7 @@ func (i *instrumentation) start(
 	options = append(options, trace.WithSpanKind(kinds[rule.Kind]), trace.WithAttributes(attributes...))
 	ctx, span := i.tracer.Start(ctx, name, options...)
 	return ctx, span, func(err error) {
-		if err != nil {
-			span.SetAttributes(attribute.String(fitz.AttributeErrorType, errorType(err)))
-			// Sprint survives a nil pointer, and exporters reject a batch with invalid UTF-8.
-			span.SetStatus(codes.Error, strings.ToValidUTF8(fmt.Sprint(err), "\uFFFD"))
-		}
-		span.End()
+		endSpan(span, err)
 		i.histograms[histogram].Record(context.WithoutCancel(ctx), time.Since(began).Seconds(), i.metricLabels(op, err))
 	}
 }

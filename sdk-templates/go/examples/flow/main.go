@@ -1,5 +1,5 @@
-// Command flow runs the flows of a shop's orders until it gets SIGTERM or Ctrl-C. Its tests also run a saga, a loop and
-// a wait for the first of two signals.
+// Command flow runs the flows of a shop's orders until it gets SIGTERM or Ctrl-C. Its tests also run a saga, a loop, a
+// wait for the first of two signals, an agent and a subscription.
 package main
 
 import (

@@ -314,14 +314,7 @@ func TestBrokerWithoutJournalsGetsNoEntryAndNoDivergence(t *testing.T) {
 		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
 			pass(2 * sdk.DefaultQueueKeepAfter) // the reservation then outlasts its session
 			if runs++; runs == 2 {
-				hellos := fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeServerHello}
-				network.Edit(hellos, func(value []byte) []byte {
-					var hello wire.ServerHello
-					_ = hello.DecodeValue(value)
-					hello.SetCapabilities(hello.AllCapabilities() &^ wire.CapFlowJournal)
-					value, _ = hello.AppendValue(nil)
-					return value
-				})
+				x.hideJournals()
 				network.Cut()
 				return flow.Step(ctx, "audit", x.effect("audit", nil), &fitz.StepOptions{Added: true})
 			}
