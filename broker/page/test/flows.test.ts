@@ -171,7 +171,7 @@ test('an operator cancels a flow that has restarted, and sees it clean up', asyn
   await page.keyboard.press('Escape');
   await change(page, 'Cancel and clean up', 'Cancel job 1 and clean up?');
   await eventually(() => rows(page, '#jobs', 'id', 'job-state'), ['1 cancelling', '2 suspended']);
-  await eventually(text(page, '#jobs .inspector'), /Cancel\s+Requested.*stop\s+was cancelled/s);
+  await eventually(text(page, '#jobs .inspector'), /stop\s+was cancelled.*Cancel\s+Requested/s);
   await follow(page, 'Show the flow');
   await eventually(text(page, '.flow-job'), /^Job 1\s+cancelling\s+1 restart, acme/);
   await eventually(text(page, '#flow .flow-step[data-state=cancelled]'), /^stop\s+was cancelled/);
