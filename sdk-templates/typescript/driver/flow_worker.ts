@@ -5,7 +5,7 @@ import { createConnection } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, connect } from '@fitzwire/client';
-import { FinalError, type Flow, type QueueMessage, queue, StepFailed } from '@fitzwire/client/queue';
+import { FinalError, type Flow, FlowCancelled, type QueueMessage, queue, StepFailed } from '@fitzwire/client/queue';
 import { parseStepOptions } from '../src/gen/driver_options.js';
 
 interface Op {
@@ -20,6 +20,7 @@ interface Op {
   readonly block?: boolean;
   readonly children?: string[];
   readonly timeout_ms?: number;
+  readonly until_ms?: number;
   readonly rethrow?: boolean;
   readonly stubborn?: boolean;
   readonly allow_failure?: boolean;
@@ -36,7 +37,7 @@ interface Answer {
 
 const text = new TextDecoder();
 
-/** Consumes until standard input ends. */
+/** Consumes until standard input ends, or the process gets SIGTERM. */
 export async function serveFlows(url: string, world: string): Promise<void> {
   const client = await connect(url);
   const handle = async (job: QueueMessage): Promise<void> => {
@@ -44,8 +45,10 @@ export async function serveFlows(url: string, world: string): Promise<void> {
     await run.ops((await run.ask({})).ops, []);
   };
   await queue(client).consume('queue://flows/test/*', handle, { concurrency: 32, reservationMs: 5000 });
+  const stopped = client.runUntilSignal();
   console.log('ready');
-  await once(process.stdin.resume(), 'end');
+  await Promise.race([stopped, once(process.stdin.resume(), 'end')]);
+  process.stdin.destroy();
   await client.close();
 }
 
@@ -85,6 +88,7 @@ class Run {
 
   async #op(op: Op, trace: string[]): Promise<void> {
     const { name = '', timeout_ms: timeoutMs } = op;
+    const until = op.until_ms ? new Date(op.until_ms) : undefined;
     switch (op.op) {
       case 'flow':
         return await this.#job.flow((flow) => {
@@ -95,6 +99,12 @@ class Run {
         return void trace.push(`${name}=${await this.#step(op, name, trace)}`);
       case 'try':
         return await this.#try(op, trace);
+      case 'guard':
+        return await this.#guard(op, trace);
+      case 'restart':
+        return await this.#flow.restart(name);
+      case 'now':
+        return void trace.push(`now=${(await this.#flow.now()).getTime()}`);
       case 'all':
         return void trace.push(...(await Promise.all(this.#branches(op, trace))).flat());
       case 'race': {
@@ -113,13 +123,13 @@ class Run {
       case 'removed':
         return this.#flow.removed(name);
       case 'sleep':
-        return await this.#flow.sleep(name, timeoutMs ?? 0);
+        return await (until ? this.#flow.sleepUntil(name, until) : this.#flow.sleep(name, timeoutMs ?? 0));
       case 'wait': {
-        const signal = await this.#flow.wait(name, { timeoutMs });
+        const signal = await this.#flow.wait(name, { timeoutMs, until });
         return void trace.push(signal ? `${name}=${signal.value ?? ''}` : `${name} timed out`);
       }
       case 'first': {
-        const signal = await this.#flow.first(op.names ?? [], { timeoutMs });
+        const signal = await this.#flow.first(op.names ?? [], { timeoutMs, until });
         return void trace.push(signal ? `${signal.name}=${signal.value ?? ''}` : 'first timed out');
       }
       case 'send':
@@ -153,6 +163,17 @@ class Run {
       await this.ops(op.body, trace);
     } catch (error) {
       trace.push(`caught ${describe(error)}`);
+      await this.ops(op.catch, trace);
+      if (op.rethrow) throw error;
+    }
+  }
+
+  async #guard(op: Op, trace: string[]): Promise<void> {
+    try {
+      await this.ops(op.body, trace);
+    } catch (error) {
+      if (!(error instanceof FlowCancelled)) throw error;
+      trace.push('cancelled');
       await this.ops(op.catch, trace);
       if (op.rethrow) throw error;
     }

@@ -132,3 +132,29 @@ test('steps that are awaited later, and concurrent undos, are not reported', asy
   });
   assert.deepEqual(reports, []);
 });
+
+test('a step that ran alone takes no more traces, but is still reported in a branch', async (t) => {
+  const { resultOf, reports, catchUp } = await shop(t);
+  const [shipping, caught] = [new Deferred<void>(), new Deferred<void>()];
+  const limit = Object.getOwnPropertyDescriptor(Error, 'stackTraceLimit') as PropertyDescriptor;
+  await resultOf(async (flow) => {
+    await flow.step('ship', () => {});
+    // Each trace replaces the limit, and then restores it.
+    const set = t.mock.fn();
+    Object.defineProperty(Error, 'stackTraceLimit', { get: () => limit.value, set, configurable: true });
+    await flow.step('ship', () => {});
+    Object.defineProperty(Error, 'stackTraceLimit', limit);
+    assert.equal(set.mock.callCount(), 0);
+    const ship = async (): Promise<void> => {
+      await flow.step('ship', async () => {
+        shipping.resolve();
+        await caught.promise.then(catchUp);
+      });
+    };
+    const shipped = ship();
+    await Promise.all([shipped, shipping.promise.then(failForGood)]).catch(() => caught.resolve());
+    await flow.step('undo', () => catchUp().then(catchUp));
+  });
+  const messages = reports.map(({ error }) => (error as Error).message);
+  assert.deepEqual(messages, [`step "ship#3" ${flowStrayBranchMessage}`]);
+});

@@ -1,24 +1,29 @@
-// The calls of a flow's scope (Q-170 to Q-178, Q-234).
+// The calls of a flow's scope (Q-170 to Q-178, Q-234, Q-253 to Q-256).
 
-import { codeOf, invalid } from '../base/failures.js';
+import { codeOf, failure, invalid } from '../base/failures.js';
 import { quote } from '../base/logging.js';
 import { stringifiable } from '../base/stringify.js';
 import { flowOtherKindMessage, flowSentInPartMessage, flowSentNothingMessage } from '../gen/defaults.js';
 import { checkStepOptions, type FlowStepOptions, type StepSettings, stepOptionNames } from '../gen/options.js';
-import { type QueueStep, type QueueStepFailure, QueueStepState } from '../gen/queue.js';
+import { type QueueStep, QueueStepState, type QueueStepsReply } from '../gen/queue.js';
 import type { QueueParent, QueueStepJob } from '../gen/queue_methods.js';
+import { Capability } from '../gen/session.js';
 import { chainOf } from './causes.js';
 import type { Call } from './flow_calls.js';
-import { Unreplayable } from './flow_errors.js';
-import type { NewFailure } from './flow_failures.js';
+import { cancelledFailure } from './flow_cancel.js';
+import { type Deadline, deadlineAfter, deadlineAt, deadlineOf } from './flow_deadlines.js';
+import { FlowCancelled, Unreplayable } from './flow_errors.js';
+import type { Failure, NewFailure } from './flow_failures.js';
+import { Invocation } from './flow_functions.js';
 import type { Entry } from './flow_journal.js';
 import type { FlowNames } from './flow_names.js';
 import { ResultOrder, unlisted } from './flow_order.js';
+import { restart } from './flow_restart.js';
+import { FlowResults } from './flow_results.js';
 import type { FlowRun } from './flow_run.js';
 import type { StoredValue } from './flow_store.js';
-import { tryStep } from './flow_tries.js';
+import { type Tried, Tries } from './flow_tries.js';
 import { FlowValues, type PayloadType, type StoredJson } from './flow_values.js';
-import { delayOf } from './settle.js';
 
 /** Options of a flow's calls that return values. */
 export interface FlowValueOptions<T> {
@@ -34,9 +39,11 @@ export interface FlowValueOptions<T> {
 export interface FlowWaitOptions<T> extends FlowValueOptions<T> {
   /**
    * How long the job waits, counted from the first run that reaches this call and rounded up to milliseconds. It is at
-   * most a year, and zero or less times out at once. By default there is no limit.
+   * most 100 years (queue_flow_wait_ms_max), and zero or less times out at once. By default there is no limit.
    */
   readonly timeoutMs?: number | undefined;
+  /** The time on the job's clock at which the wait times out, instead of `timeoutMs`. A past time times out at once. */
+  readonly until?: Date | undefined;
 }
 
 /** What a wait has received. */
@@ -47,7 +54,10 @@ export interface FlowSignal<T = unknown, Name extends string = string> {
   readonly value: T;
 }
 
-type StepResult = { readonly value: StoredValue } | { readonly failure: QueueStepFailure };
+type StepResult = { readonly value: StoredValue } | Failure;
+
+/** Gets the value of a step that has none, after the read that precedes its function. */
+type Produce<T> = (read: QueueStepsReply) => Promise<Tried<T>>;
 
 /**
  * The calls of a flow, which a message's `flow` passes to its function. Each takes a step by name. Names are counted,
@@ -57,11 +67,15 @@ type StepResult = { readonly value: StoredValue } | { readonly failure: QueueSte
  * `config.invalid`. Examples are an unknown option, a call during a wait, a race of waits, and a call inside a step's
  * function. A browser cannot detect the last. A stored value that does not fit its type ends the flow with
  * `payload.invalid`.
+ *
+ * After a graceful cancel of the job, the steps and waits in progress, or else the next one, reject with
+ * `FlowCancelled`. Later calls run normally, so a `finally` can clean up.
  */
 export class Flow {
   readonly #run: FlowRun;
   readonly #names: FlowNames;
   readonly #order: ResultOrder;
+  readonly #results: FlowResults;
   readonly #patches: Map<string, Promise<unknown>> = new Map(); // their answers
   #unjournaled: string[] | undefined; // the listed steps that show progress without an entry, until they are taken
 
@@ -70,6 +84,7 @@ export class Flow {
     this.#run = run;
     this.#names = run.names;
     this.#order = new ResultOrder(run.journal);
+    this.#results = new FlowResults(run.engine, run.message);
   }
 
   /**
@@ -94,6 +109,8 @@ export class Flow {
    * that had not returned, also for at most an hour. So an undo does not overtake the work that it undoes.
    *
    * The signal aborts at `timeoutMs`, when the handler is cancelled, and when the flow stops waiting for the function.
+   * Without `shield`, it also aborts at a graceful cancel of the job. The call then rejects with `FlowCancelled`, unless
+   * `fn` still returns a value in time (queue_timeout_grace).
    */
   step<T>(
     name: string,
@@ -115,7 +132,9 @@ export class Flow {
       checkFlowOptions(options, stepOptionNames);
       const settings = { ...checkStepOptions(options), type: options.type };
       if (typeof (options.added ?? false) !== 'boolean') throw invalid('added must be true or false');
-      return await this.#step(call, this.#names.step(name), fn, settings, true);
+      if (typeof (options.shield ?? false) !== 'boolean') throw invalid('shield must be true or false');
+      const step = this.#names.step(name);
+      return await this.#step(call, step, () => new Tries(this.#run, step, fn, settings).perform(), settings, true);
     });
   }
 
@@ -123,7 +142,7 @@ export class Flow {
   async #step<T>(
     call: Call,
     step: string,
-    fn: (signal: AbortSignal) => PromiseLike<T> | T,
+    produce: Produce<T>,
     options: StepSettings & FlowValueOptions<T>,
     hasEffect: boolean,
   ): Promise<T> {
@@ -131,16 +150,15 @@ export class Flow {
     const values = new FlowValues(options.type);
     const entered = run.enter(call.name, step, 'call');
     const entry = options.added ? undefined : entered;
-    const prepare = run.preparation(call, step, entry);
+    const prepare = run.preparation(call, step, entry, options.shield);
     const listed = run.store.listed.get(step);
     const isStray = listed?.closed || !hasEffect ? undefined : await run.branches.watch(call);
-    let result = resultOf(listed?.closed ? listed : await prepare());
+    const read = listed?.closed ? { steps: [listed] } : await prepare();
+    if (read === undefined) return await this.#failAnew(call, step, cancelledFailure());
+    let result = resultOf(read.steps[0]);
     if (result === undefined) {
-      const tried = await run.runFunction(step, () => tryStep(run, step, fn, options));
-      if ('failure' in tried) {
-        await run.calls.holdFailure(call);
-        this.#throwFailure(call.name, step, tried.failure, tried);
-      }
+      const tried = await run.runFunction(step, () => produce(read));
+      if ('failure' in tried) return await this.#failAnew(call, step, tried);
       if (isStray?.()) run.reportStrayStep(step);
       const stored = values.encode(step, tried.value).then((bytes) => run.store.setValue(step, bytes));
       result = { value: await run.journal.during(stored) };
@@ -149,7 +167,7 @@ export class Flow {
     }
     const ended = result;
     return await this.#order.add(listed?.closed ? listed.rank : unlisted, entry, async () => {
-      if ('failure' in ended) this.#throwFailure(call.name, step, ended.failure);
+      if ('failure' in ended) this.#throwFailure(call.name, step, ended);
       const value = await values.decode(step, await this.#read(ended.value));
       this.#noteReturn(call.name, step);
       run.failures.returnValue(step);
@@ -163,15 +181,55 @@ export class Flow {
     this.#run.journal.noteResult(step, 'call');
   }
 
+  /** Holds a failure of this run until the other calls have finished, and then throws it. */
+  async #failAnew(call: Call, step: string, failure: NewFailure): Promise<never> {
+    await this.#run.calls.holdFailure(call);
+    return this.#throwFailure(call.name, step, failure, failure);
+  }
+
   /** Throws a step's failure, or another error if the scope or its code has ended. */
-  #throwFailure(name: string, step: string, failure: QueueStepFailure, fresh?: NewFailure): never {
+  #throwFailure(name: string, step: string, failure: Failure, fresh?: NewFailure): never {
     const run = this.#run;
     run.check();
     this.#noteReturn(name, step);
-    run.calls.noteFailure();
     const error = run.failures.returnFailure(step, failure, fresh);
-    run.watchFailure(error);
+    run.noteFailure(error);
     throw error;
+  }
+
+  /**
+   * Returns the time on the job's clock when a run first made this call, so every later run gets the same. That clock
+   * is the broker's, plus the time that `runFlow` has skipped in a test. Each call takes a step, named `clock:now`, so
+   * concurrent branches must not call it at the same time.
+   */
+  now(): Promise<Date> {
+    const run = this.#run;
+    return run.call('clock:now', async (call) => {
+      run.engine.require(Capability.flowJournal);
+      const step = this.#names.step(call.name);
+      const produce: Produce<unknown> = async ({ clock }) => {
+        if (clock === undefined) throw failure('conn.unsupported', 'the broker has not sent the time');
+        return { value: clock };
+      };
+      const unixMs = await this.#step(call, step, produce, checkStepOptions({ shield: true }), false);
+      if (typeof unixMs !== 'number') throw new Unreplayable(step, flowOtherKindMessage);
+      return new Date(unixMs);
+    });
+  }
+
+  /**
+   * Lets the job begin again with a new body and without its steps, so that a flow can live for ever. It never returns,
+   * and ends the flow as a suspension does: no `catch` or `finally` inside the flow's function runs.
+   *
+   * The job keeps its ID, headers, unique key and clock, and the signals that no wait has taken. Its used attempts are
+   * reset. Running steps finish first, and no other call may begin meanwhile. An unfinished child makes the job a dead
+   * letter, so wait for the children first.
+   *
+   * The body is encoded like a job of the typed handle that consumes this one. Without such a handle, bytes and strings
+   * are stored as they are, and any other value as JSON.
+   */
+  restart(body: unknown): Promise<never> {
+    return this.#run.call('restart', (call) => restart(this.#run, call, body));
   }
 
   /**
@@ -191,7 +249,9 @@ export class Flow {
       if (answer === undefined) {
         const step = this.#names.step(call.name);
         const applies = run.store.listed.get(step)?.call !== undefined || !this.#hasPassed();
-        answer = this.#step<unknown>(call, step, () => applies, checkStepOptions({ added: !applies }), false);
+        // A cancelled answer would also fail the clean-up's calls with this name.
+        const settings = checkStepOptions({ added: !applies, shield: true });
+        answer = this.#step<unknown>(call, step, async () => ({ value: applies }), settings, false);
         this.#patches.set(name, answer);
       } else run.calls.stopAwaiting(call); // the first call stands for both
       const value = await answer;
@@ -249,15 +309,22 @@ export class Flow {
       const entry = run.enter(name, step, 'call');
       const listed = run.store.listed.get(step);
       const known = listed !== undefined && (listed.closed || listed.jobs > 0);
-      if (!isSent(known ? listed : await run.preparation(call, step, entry)())) {
+      const read = known ? { steps: [listed] } : await run.preparation(call, step, entry, false)();
+      if (read === undefined) return await this.#failAnew(call, step, cancelledFailure());
+      const [found] = read.steps;
+      const cancelled = found?.cancelled && found.jobs === 0 ? storedCancellation(found) : undefined;
+      if (cancelled === undefined && !isSent(found)) {
         const parent = stringifiable(run.engine, { route: run.message.route, id: run.message.id, step });
+        const invocation = new Invocation(step, (signal) => fn(parent, signal));
         const send = (): Promise<unknown> =>
-          run.invoke(step, (signal) => fn(parent, signal)).catch((error: unknown) => this.#failSend(step, error));
+          run.functions.invoke(invocation).catch((error: unknown) => this.#failSend(step, error));
         await run.runFunction(step, send);
         run.checkNotEnded();
         if (!isSent(await run.readStep(step))) throw new Unreplayable(step, flowSentNothingMessage);
       }
-      await this.#order.add(known ? listed.rank : unlisted, entry, () => this.#noteReturn(name, step));
+      await this.#order.add(known ? listed.rank : unlisted, entry, () =>
+        cancelled ? this.#throwFailure(name, step, cancelled) : this.#noteReturn(name, step),
+      );
     });
   }
 
@@ -269,8 +336,8 @@ export class Flow {
     const run = this.#run;
     if (chainOf(error).some((one) => codeOf(one) === 'queue.bad_request') && (await run.readStep(step))?.jobs) {
       const flags = { timedOut: false, stillRunning: false, abandoned: false };
-      const failure = { ...flags, errorType: '', reason: flowSentInPartMessage, ranFor: 0n };
-      await run.store.setFailure(incompleteMark(step), { failure, cause: error, final: true }, undefined);
+      const mark = { ...flags, errorType: '', reason: flowSentInPartMessage, ranFor: 0n };
+      await run.store.setFailure(incompleteMark(step), { failure: mark, cause: error, final: true }, undefined);
     }
     run.fail(error, step);
   }
@@ -281,30 +348,45 @@ export class Flow {
    *
    * Until then the job is suspended: it occupies no worker, and its used attempts are reset. Running steps finish
    * first, for at most an hour (queue_wait_join_max). No other call may begin during a wait, so use `first` instead of
-   * a race, and `timeoutMs` instead of a timer.
+   * a race, and `timeoutMs` or `until` instead of a timer.
+   *
+   * A flow with many steps may stay in its worker through a short wait, so that they need no replay. The consumer's
+   * `timeoutMs` then starts again.
    */
   wait<T = unknown>(name: string, options: FlowWaitOptions<T> = {}): Promise<FlowSignal<T> | undefined> {
     const run = this.#run;
     return run.callWait(String(name), options, async (call) => {
-      const [timeout, values] = this.#readWaitOptions(options);
+      const [deadline, values] = this.#readWaitOptions(options);
       this.#names.checkSignal(name);
       const step = this.#names.wait(name);
       return await this.#wait(call, step, async (entry) => {
-        const stored = await this.#await(step, entry, timeout);
+        const stored = await this.#await(step, entry, deadline);
         return stored && { name, value: await values.decode(step, await this.#read(stored)) };
       });
     });
   }
 
-  /** Suspends the job like `wait`, until a duration of at most a year has passed or a signal with that name arrives. */
+  /**
+   * Suspends the job like `wait`, until a duration has passed or a signal with that name arrives. The duration is at
+   * most 100 years (queue_flow_wait_ms_max).
+   */
   sleep(name: string, durationMs: number): Promise<void>;
   sleep(name: string, durationMs: number, options = {}): Promise<void> {
-    const run = this.#run;
-    return run.call(String(name), async (call) => {
-      const timeout = waitOf(durationMs, 'durationMs');
+    return this.#sleep(name, () => deadlineAfter(durationMs, 'durationMs'), options);
+  }
+
+  /** Works like `sleep`, until a time on the job's clock, which `now` reads. A past time returns at once. */
+  sleepUntil(name: string, time: Date): Promise<void>;
+  sleepUntil(name: string, time: Date, options = {}): Promise<void> {
+    return this.#sleep(name, () => deadlineAt(time, 'time'), options);
+  }
+
+  #sleep(name: string, readDeadline: () => Deadline, options: Record<never, never>): Promise<void> {
+    return this.#run.call(String(name), async (call) => {
+      const deadline = readDeadline();
       checkFlowOptions(options, []);
       const step = this.#names.wait(name);
-      await this.#wait(call, step, (entry) => this.#await(step, entry, timeout));
+      await this.#wait(call, step, (entry) => this.#await(step, entry, deadline));
     });
   }
 
@@ -318,10 +400,10 @@ export class Flow {
   ): Promise<FlowSignal<T, Name> | undefined> {
     const run = this.#run;
     return run.callWait(`first:${String(names)}`, options, async (call) => {
-      const [timeout, values] = this.#readWaitOptions(options);
+      const [deadline, values] = this.#readWaitOptions(options);
       const { step, candidates } = this.#names.first(names);
       return await this.#wait(call, step, async (entry) => {
-        const decided = await this.#await(step, entry, timeout, [...candidates.keys()]);
+        const decided = await this.#await(step, entry, deadline, [...candidates.keys()]);
         if (decided === undefined) return undefined;
         const name = candidates.get(new TextDecoder().decode(await this.#read(decided))) as Name | undefined;
         if (name === undefined) throw new Unreplayable(step, flowOtherKindMessage);
@@ -332,11 +414,10 @@ export class Flow {
     });
   }
 
-  #readWaitOptions<T>(options: FlowWaitOptions<T>): [bigint | undefined, FlowValues<T>] {
+  #readWaitOptions<T>(options: FlowWaitOptions<T>): [Deadline, FlowValues<T>] {
     checkWaitOptions(options);
-    checkFlowOptions(options, ['timeoutMs', 'type']);
-    const { timeoutMs, type } = options;
-    return [timeoutMs === undefined ? undefined : waitOf(timeoutMs, 'timeoutMs'), new FlowValues(type)];
+    checkFlowOptions(options, ['timeoutMs', 'until', 'type']);
+    return [deadlineOf(options.timeoutMs, options.until), new FlowValues(options.type)];
   }
 
   /** Runs a wait's requests when its turn has come. */
@@ -345,20 +426,27 @@ export class Flow {
     const entry = run.enter(call.name, step, 'wait');
     const listed = run.store.listed.get(step);
     const known = listed?.closed === true || (entry.listed && listed?.state === QueueStepState.done);
-    return run.wait(call, entry, known, () => requests(entry));
+    return run.wait(call, step, entry, known, () => requests(entry));
   }
 
-  /** Returns a step's value, or undefined after its timeout. It rejects if the job is suspended. */
-  async #await(name: string, entry?: Entry, timeout?: bigint, any?: string[]): Promise<StoredValue | undefined> {
+  /** Returns a step's value, or undefined after its timeout. It rejects if the job is suspended or cancelled. */
+  async #await(name: string, entry?: Entry, deadline?: Deadline, any?: string[]): Promise<StoredValue | undefined> {
     const run = this.#run;
     const listed = run.store.listed.get(name);
+    if (listed?.cancelled) throw new FlowCancelled(name);
     if (listed?.failure !== undefined) throw new Unreplayable(name, flowOtherKindMessage);
     if (listed?.closed) return listed.timedOut ? undefined : listed;
     await run.failures.store(() => run.check());
     run.check();
     const { route, id: messageId, delivery } = run.message;
-    const request = { route, messageId, token: delivery.token, name, timeout, any, resetAttempts: true };
-    return await run.waits.send({ ...request, call: entry?.call });
+    const request = { route, messageId, token: delivery.token, name, any, resetAttempts: true };
+    try {
+      return await run.waits.send({ ...request, ...deadline, call: entry?.call });
+    } catch (error) {
+      if (codeOf(error) !== 'queue.job_cancelled') throw error;
+      run.cancellation.request();
+      throw new FlowCancelled(name);
+    }
   }
 
   /**
@@ -375,7 +463,8 @@ export class Flow {
       // Every run makes this request, so stored results must not overtake it.
       return await this.#order.add(-1, undefined, async () => {
         const children: QueueStepJob<T | undefined>[] = [];
-        for await (const job of run.message.results(step, { signal: run.handlerSignal })) {
+        const closed = run.store.listed.get(step)?.closed === true;
+        for await (const job of await this.#results.read(step, closed, run.handlerSignal)) {
           const result = job.state === 'completed' ? await values.decodeResult(step, job.result) : undefined;
           children.push(stringifiable(run.engine, { ...job, result }));
         }
@@ -401,10 +490,15 @@ function checkFlowOptions<T extends object, K extends keyof T & string>(
 
 /** Returns the result of a step that a `step` meets, or undefined if its function is to run. */
 function resultOf(step: QueueStep | undefined): StepResult | undefined {
+  if (step?.cancelled) return storedCancellation(step);
   if (step?.failure !== undefined) return { failure: step.failure };
   if (step !== undefined && hasValue(step)) return { value: step };
   if (step === undefined || (step.jobs === 0 && step.state === QueueStepState.open)) return undefined;
   throw new Unreplayable(step.name, flowOtherKindMessage);
+}
+
+function storedCancellation(step: QueueStep): Failure {
+  return { failure: step.failure ?? cancelledFailure().failure, cancelled: true };
 }
 
 /** Reports whether a listed step shows that a call was made, although the journal has no entry for it. */
@@ -433,12 +527,8 @@ function checkFunction(fn: unknown): void {
   if (typeof fn !== 'function') throw invalid('a step takes a function, such as () => pay(order)');
 }
 
-/** Rejects a bare number, with which the job would wait forever. */
+/** Rejects a bare number or time, with which the job would wait forever. */
 function checkWaitOptions(options: unknown): void {
   if (typeof options !== 'object') throw invalid('a timeout must be given as { timeoutMs }');
-}
-
-/** Takes a negative time as zero, because the time until a fixed deadline is negative in the run after it. */
-function waitOf(ms: number, name: string): bigint {
-  return delayOf(typeof ms === 'number' ? Math.max(ms, 0) : ms, name);
+  if (options instanceof Date) throw invalid('a time must be given as { until }');
 }

@@ -1,5 +1,5 @@
 import { quote } from '../base/logging.js';
-import { flowStillRunningMessage } from '../gen/defaults.js';
+import { flowCancelledMessage, flowStillRunningMessage } from '../gen/defaults.js';
 import type { QueueStepFailure } from '../gen/queue_methods.js';
 
 /**
@@ -52,6 +52,41 @@ export class StepFailed extends Error {
   static override [Symbol.hasInstance](value: unknown): boolean {
     return (value as StepFailed | null | undefined)?.['~stepFailed'] === true;
   }
+}
+
+/**
+ * How a flow's call fails when its job has a graceful cancel. It is no `StepFailed`, so a fallback that checks for that
+ * class lets it pass. The calls that follow it run normally, and are the job's clean-up. The job ends as cancelled,
+ * whether the handler returns or lets this error escape.
+ */
+export class FlowCancelled extends Error {
+  override name = 'FlowCancelled';
+  /** The name of the step or wait with its count, such as `think` or `think#2`. */
+  readonly step: string;
+  /** Whether the function had not returned after its cancellation, so that its effect may yet happen. */
+  readonly stillRunning: boolean;
+
+  constructor(step: string, stillRunning = false) {
+    super(`step ${quote(step)} ${flowCancelledMessage}${stillRunning ? `. ${flowStillRunningMessage}` : ''}`);
+    this.step = step;
+    this.stillRunning = stillRunning;
+  }
+
+  /** Identifies it in both the ESM and the CommonJS build of the package. @internal */
+  get '~flowCancelled'(): true {
+    return true;
+  }
+
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return (value as FlowCancelled | null | undefined)?.['~flowCancelled'] === true;
+  }
+}
+
+/** An error that is a call's result, and so does not end the flow. */
+export type CallFailure = StepFailed | FlowCancelled;
+
+export function isCallFailure(error: unknown): error is CallFailure {
+  return error instanceof StepFailed || error instanceof FlowCancelled;
 }
 
 /** A call that could not be replayed (Q-176). It never reaches a handler: the flow ends with `config.invalid`. */

@@ -31,6 +31,9 @@ export type StoredJson<T> = unknown extends T
                     | Extract<T[K], undefined>;
                 };
 
+/** It is shared, because making a codec costs more than a small value does. */
+let uncheckedJson: PayloadCodec<unknown> | undefined;
+
 /** The codec of one call. */
 export class FlowValues<T> {
   readonly #type: PayloadType<T> | undefined;
@@ -38,7 +41,8 @@ export class FlowValues<T> {
 
   constructor(type: PayloadType<T> | undefined) {
     this.#type = type;
-    this.#codec = codecOf(type);
+    uncheckedJson ??= codecOf(undefined);
+    this.#codec = type === undefined ? (uncheckedJson as PayloadCodec<T>) : codecOf(type);
   }
 
   async encode(step: string, value: T): Promise<Uint8Array> {
