@@ -1595,13 +1595,10 @@ function follow(readers, max, current, over, signal) {
   );
 }
 
-// ../../generated/typescript/src/base/random.ts
-function randomHex(bytes) {
-  const random = crypto.getRandomValues(new Uint8Array(bytes));
-  return Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("");
-}
-
 // ../../generated/typescript/src/base/telemetry.ts
+function keepingLog(hook) {
+  return Object.assign(hook, { "~keepsLog": true });
+}
 function replacesLog(hooks2) {
   return hooks2?.event !== void 0 && !("~keepsLog" in hooks2.event);
 }
@@ -1614,6 +1611,30 @@ function callHook(hook) {
     });
     return void 0;
   }
+}
+
+// ../../generated/typescript/src/base/hooks.ts
+function composeHooks(list) {
+  if (list.length < 2) return list[0];
+  const composed = {};
+  for (const name of ["begin", "process", "extract", "inject", "event"]) {
+    if (!list.some((hooks2) => hooks2[name])) continue;
+    composed[name] = (...args) => {
+      const returned = list.map((hooks2) => callHook(() => hooks2[name]?.(...args))).filter((one) => typeof one === "function").reverse();
+      if (name === "extract") return (handler) => returned.reduce((inner, wrap) => () => wrap(inner), handler)();
+      return (error) => {
+        for (const done of returned) callHook(() => done(error));
+      };
+    };
+  }
+  if (composed.event && !list.some(replacesLog)) keepingLog(composed.event);
+  return composed;
+}
+
+// ../../generated/typescript/src/base/random.ts
+function randomHex(bytes) {
+  const random = crypto.getRandomValues(new Uint8Array(bytes));
+  return Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 // ../../generated/typescript/src/gen/defaults.ts
@@ -3185,6 +3206,9 @@ var Engine = class {
   clock;
   limits;
   serviceName;
+  /** The hooks as the program has given them. */
+  hookList;
+  /** All of them as one. */
   hooks;
   keepBigInts;
   /** The addresses in errors and telemetry. */
@@ -3236,7 +3260,8 @@ var Engine = class {
     this.platform = platform2;
     this.wiring = wiring;
     this.options = options;
-    this.hooks = options.hooks;
+    this.hookList = [options.hooks ?? []].flat();
+    this.hooks = composeHooks(this.hookList);
     this.keepBigInts = options.keepBigInts ?? false;
     this.#addresses = parseAddresses(url, platform2);
     this.server = this.#addresses.map(endpointOf).join();

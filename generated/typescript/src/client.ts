@@ -172,6 +172,9 @@ export class Client implements AsyncDisposable {
    * stops with an error, or the client is closed, it drains the rest and rejects with that error, which is
    * `auth.rejected` if a JWT that was given as a string has expired. In a browser it rejects with `config.invalid`.
    *
+   * After the signal, a flow finishes only its running steps. Its job is then released for another worker, without
+   * using an attempt.
+   *
    * Without this call or a consumer's `wait`, a worker that fails makes the exit code 1 when the process ends, unless the
    * program has set a code.
    */

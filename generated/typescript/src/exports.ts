@@ -5,7 +5,7 @@
 export type { Clock } from './base/clock.js';
 export { FitzError, LeaseLostError, SubscriptionLostError } from './base/error.js';
 export { jsonSafe } from './base/stringify.js';
-export type { FitzEvent, Hooks, OperationInfo, ProcessInfo } from './base/telemetry.js';
+export type { FitzEvent, Hooks, OperationInfo, ProcessInfo, StepInfo } from './base/telemetry.js';
 export type { Client, ClientStats } from './client.js';
 export type { Address } from './core/address.js';
 export type { CallOptions, ConnectOptions, TokenSource } from './core/options.js';

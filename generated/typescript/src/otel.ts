@@ -21,7 +21,7 @@ import {
   trace,
 } from '@opentelemetry/api';
 import { codeOf } from './base/failures.js';
-import { type Hooks, keepingLog, type OperationInfo, type ProcessInfo } from './base/telemetry.js';
+import { type Hooks, keepingLog, type OperationInfo, type ProcessInfo, withContext } from './base/telemetry.js';
 import { reasonOf } from './base/thrown.js';
 import { checkOptions } from './core/unknown.js';
 import { routeBytesMax, sdkMetricRoutesMax } from './gen/bounds.js';
@@ -55,10 +55,10 @@ export interface OpenTelemetryOptions {
 
 /**
  * Returns the hooks that report a client to the global tracer provider, meter provider and propagator:
- * `connect(url, { hooks: openTelemetry() })`.
+ * `connect(url, { hooks: openTelemetry() })`. Beside hooks of your own, pass a list: `[openTelemetry(), mine]`.
  *
- * Each operation of the program gets a span, and each handler runs inside a child of its sender's span. Polls and
- * renewals get none. The SDK keeps logging trouble, as it does without hooks.
+ * Each operation of the program gets a span, and each handler runs inside a child of its sender's span. Each try
+ * of a flow's step runs inside a child of that span. Polls and renewals get none. The SDK keeps logging trouble, as it does without hooks.
  */
 export function openTelemetry(options: OpenTelemetryOptions = {}): Hooks {
   checkOptions(options, ['omitRouteInSpanNames']);
@@ -138,6 +138,23 @@ export function openTelemetry(options: OpenTelemetryOptions = {}): Hooks {
       const within = contexts.get(headers) ?? propagation.extract(ROOT_CONTEXT, headers);
       contexts.delete(headers);
       return (handler) => context.with(within, handler);
+    },
+    step({ route, messageId, step, try: tries }) {
+      const attributes = {
+        ...system,
+        [Attribute.operation]: 'step',
+        [Attribute.destination]: route,
+        [Attribute.messageId]: String(messageId),
+        [Attribute.stepName]: step,
+        [Attribute.stepTry]: tries,
+      };
+      const options = { kind: SpanKind.INTERNAL, attributes };
+      const span = trace.getTracer(scope, specVersion).startSpan(`${telemetrySystem}.step`, options);
+      const end = (error?: unknown): void => {
+        if (error !== undefined) markFailed(span, error);
+        span.end();
+      };
+      return withContext(end, (fn) => context.with(trace.setSpan(context.active(), span), fn));
     },
     event: keepingLog(({ name, count = 0 }) => {
       const add = (metric: string, amount = 1) => instruments().counters.get(metric)?.add(amount, system);

@@ -23,7 +23,7 @@ export type {
 export type * from './gen/queue_methods.js';
 export type { QueueConsumer } from './queue/consumer.js';
 export type { Flow, FlowSignal, FlowValueOptions, FlowWaitOptions } from './queue/flow.js';
-export { FinalError, StepFailed } from './queue/flow_errors.js';
+export { FinalError, FlowCancelled, StepFailed } from './queue/flow_errors.js';
 export type { StoredJson } from './queue/flow_values.js';
 export type { QueueHandler } from './queue/job.js';
 export type { QueueMessage } from './queue/message.js';

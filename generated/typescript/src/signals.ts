@@ -18,12 +18,14 @@ const slowDrainMs = 5000;
 
 /** Drains a client after a signal or a consumer's failure, and closes it after a second signal. */
 export async function runUntilSignal(engine: Engine): Promise<void> {
-  const failed = engine.service(QueueService).consumerFailed.signal;
+  const queues = engine.service(QueueService);
+  const failed = queues.consumerFailed.signal;
   const stopping = new Deferred<void>();
   let signalled = false;
   const onSignal = (): void => {
     if (signalled) void close(engine);
     signalled = true;
+    queues.stopping = true;
     stopping.resolve();
   };
   const stops = [failed, engine.life].map((signal) => onAbort(signal, () => stopping.resolve()));

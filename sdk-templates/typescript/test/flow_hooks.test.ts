@@ -22,12 +22,13 @@ test('hooks are called in their order, and what they return in the reverse order
       calls.push(`${name} ${hook}`);
       return () => void calls.push(`${name} ${hook} ends`);
     };
+    const inject = (headers: object): void => void Object.assign(headers, { [name]: 'set' });
     const extract = () => async (handler: () => unknown) => {
       const ended = around('extract')();
       await handler();
       ended();
     };
-    return { process: around('process'), step: around('step'), extract, inject: (all) => void (all[name] = 'set') };
+    return { process: around('process'), step: around('step'), extract, inject };
   };
   await using client = await connect(url, { hooks: [named('a'), {}, named('b')] });
   const id = await queue(client).send(route, '', { keepFinishedMs: 60_000 });
@@ -60,7 +61,11 @@ test("each try of a step has a span under its run's, and a replayed step has non
   const steps = spans.filter(({ name }) => name === 'fitz.step');
   assert.deepEqual(
     steps.map((span) => [parentOf(span), span.kind, span.status.code]),
-    [SpanStatusCode.ERROR, SpanStatusCode.UNSET].map((code) => [`fitz.queue.process ${route}`, SpanKind.INTERNAL, code]),
+    [SpanStatusCode.ERROR, SpanStatusCode.UNSET].map((code) => [
+      `fitz.queue.process ${route}`,
+      SpanKind.INTERNAL,
+      code,
+    ]),
   );
   const names = ['messaging.fitz.step.name', 'messaging.fitz.step.try', 'messaging.message.id'];
   assert.deepEqual(

@@ -5,6 +5,7 @@ import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import {
+  flowCancelledMessage,
   flowDuringWaitMessage,
   flowRunningTwiceMessage,
   flowStrayBranchMessage,
@@ -53,6 +54,8 @@ for (const [flow, ...expected] of [
   ['a helper whose step fails before a wait', 'dead', `config.invalid: ${unhandled}`],
   ['a helper that wraps a failure', 'dead', `config.invalid: ${unhandled}`],
   ['a helper that fails after the handler has ended', 'completed', unhandled],
+  ['a helper that is cancelled beside the code', 'cancelled'],
+  ['a helper that is cancelled alone', 'cancelled', `step "mail" ${flowCancelledMessage}`],
 ] as const) {
   test(`the worker survives ${flow}`, async () => assert.deepEqual(await work(flow), expected));
 }

@@ -11,6 +11,8 @@ const fail = (): never => {
   throw new FinalError('no such address');
 };
 
+let cancel = async (): Promise<void> => {}; // cancels the job gracefully
+
 /** Returns a promise that the SDK has not made, as every async function does. */
 async function helper(...calls: (() => Promise<unknown>)[]): Promise<void> {
   for (const call of calls) await call();
@@ -109,6 +111,23 @@ const flows: Record<string, (flow: Flow, signal: AbortSignal) => Promise<unknown
     void notify(flow, fail).finally(() => left.promise);
     await flow.sleep('nap', 0);
   },
+  async 'a helper that is cancelled beside the code'(flow) {
+    const hang = (signal: AbortSignal) => once(signal, 'abort').then(() => signal.throwIfAborted());
+    void helper(() => flow.step('mail', hang));
+    try {
+      await flow.step('ship', (signal) => Promise.all([hang(signal), cancel()]));
+    } finally {
+      await flow.step('close', nothing, { shield: true });
+    }
+  },
+  async 'a helper that is cancelled alone'(flow) {
+    const mailed = new Deferred<void>();
+    void helper(() => flow.step('mail', (signal) => Promise.all([once(signal, 'abort'), cancel()]).then(fail))).finally(
+      mailed.resolve,
+    );
+    await mailed.promise;
+    await flow.step('close', nothing);
+  },
   async 'another rejection between two failures'(flow) {
     await flow.step('ship', fail).catch(nothing);
     void Promise.reject(new SyntaxError('its own'));
@@ -133,6 +152,7 @@ const client = await connect(url, { hooks: { event } });
 const ended = new Deferred<void>();
 const handle: QueueHandler = (job, signal) => {
   if (name === 'an exit in a handler') process.exit(3);
+  cancel = () => queue(client).cancel(route, job.id, { graceful: true });
   return job.flow((flow) => flows[name]?.(flow, signal)).finally(ended.resolve);
 };
 const consumer = await queue(client).consume(route, handle, name.startsWith('an exit') ? { reservationMs: 2000 } : {});

@@ -39,6 +39,18 @@ export interface ProcessInfo {
   readonly server: string;
 }
 
+/** One try of the function of a flow's step. */
+export interface StepInfo {
+  /** The job's queue. */
+  readonly route: string;
+  /** The job's ID. */
+  readonly messageId: bigint;
+  /** The step's name with its count, such as `mail` or `mail#2`. It may contain IDs, so keep it out of metrics. */
+  readonly step: string;
+  /** The number of the try in this run of the handler, starting at 1. */
+  readonly try: number;
+}
+
 /** Something that happened without being the result of a call. */
 export interface FitzEvent {
   readonly name: EventName;
@@ -75,9 +87,27 @@ export interface Hooks {
   process?(info: ProcessInfo): ((error?: unknown) => void) | undefined;
   /**
    * Called with the headers of a queue message or an RPC call before its handler. The function that it returns must
-   * call the handler once, for example inside a trace context, and return the handler's result.
+   * call the handler once, for example inside a trace context, and return the handler's result. A queue handler's
+   * failure is logged inside that call, so a log line has the handler's context.
    */
   extract?(headers: Readonly<Record<string, string>>): ((handler: () => unknown) => unknown) | undefined;
+  /**
+   * Called before each try of the function of a flow's step, in that function's async context. The function that it
+   * returns is called when the try has ended, with its error. A step that is replayed calls neither.
+   */
+  step?(info: StepInfo): ((error?: unknown) => void) | undefined;
+}
+
+/** Calls a function inside a trace context, and returns its result. */
+type Within = <T>(fn: () => T) => T;
+
+/** Gives what the hook `step` returns a context, in which the step's function then runs. */
+export function withContext<F extends object>(done: F, within: Within): F {
+  return Object.assign(done, { '~within': within });
+}
+
+export function contextOf(done: object): Within | undefined {
+  return (done as { '~within'?: Within })['~within'];
 }
 
 /** Marks an event hook that only counts, so that the SDK still logs trouble. */

@@ -4,6 +4,7 @@ import { type Channel, follow } from '../base/channel.js';
 import { type Clock, Deferred, onAbort, orAbort, sleep, underBoth } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { codeOf, failure, hide, invalid, isLost, isUnsent, named, overloaded } from '../base/failures.js';
+import { composeHooks } from '../base/hooks.js';
 import type { Backoff, Named, Operation } from '../base/operation.js';
 import { randomHex } from '../base/random.js';
 import { callHook, type FitzEvent, type Hooks, type OperationInfo } from '../base/telemetry.js';
@@ -64,6 +65,9 @@ export class Engine {
   readonly clock: Clock;
   readonly limits: Limits;
   readonly serviceName: string;
+  /** The hooks as the program has given them. */
+  readonly hookList: readonly Hooks[];
+  /** All of them as one. */
   readonly hooks: Hooks | undefined;
   readonly keepBigInts: boolean;
   /** The addresses in errors and telemetry. */
@@ -105,7 +109,8 @@ export class Engine {
     this.platform = platform;
     this.wiring = wiring;
     this.options = options;
-    this.hooks = options.hooks;
+    this.hookList = [options.hooks ?? []].flat();
+    this.hooks = composeHooks(this.hookList);
     this.keepBigInts = options.keepBigInts ?? false;
     this.#addresses = parseAddresses(url, platform);
     this.server = this.#addresses.map(endpointOf).join();

@@ -43,7 +43,11 @@ export interface ConnectOptions {
   readonly waitForBroker?: boolean;
   /** Cancels connecting. It does not end a client that is connected. */
   readonly signal?: AbortSignal;
-  readonly hooks?: Hooks;
+  /**
+   * Functions that are called for what the client does. The hooks of a list are called in its order, and the functions
+   * that they return in the reverse order.
+   */
+  readonly hooks?: Hooks | readonly Hooks[];
   /**
    * Leaves each `bigint` in this client's results as it is for `JSON.stringify`, so that a replacer sees it. Without a
    * replacer, `JSON.stringify` then throws. The default is false, which writes a `bigint` as a decimal string.

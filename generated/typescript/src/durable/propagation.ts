@@ -65,7 +65,8 @@ export function handleTraced<T>(
   return reportEnd(run, failureOf ? (error) => done(failureOf(error)) : done);
 }
 
-async function reportEnd<T>(run: () => T, done: (error?: unknown) => void): Promise<T> {
+/** Settles as `run` does, after calling what a hook has returned. */
+export async function reportEnd<T>(run: () => T | Promise<T>, done: (error?: unknown) => void): Promise<T> {
   try {
     const result = await run();
     callHook(() => done());

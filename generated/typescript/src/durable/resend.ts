@@ -20,6 +20,11 @@ export function askResending<Q, A>(
   return engine.operation(op, route, () => exchangeKeyed(engine, op, make(), signal));
 }
 
+/** Reports whether a request has got no answer, so that it is worth sending again. */
+export function isUnanswered(error: unknown): boolean {
+  return isLost(error) || codeOf(error) === 'request.timeout' || codeOf(error) === 'request.overload';
+}
+
 /**
  * Is `exchangeKeyed` that outlasts any outage, until `cancelled` aborts. The first attempt ignores that signal, and an
  * error response ends the attempts, so that a full quota stalls nothing in silence (Q-155).
@@ -38,8 +43,7 @@ export async function exchangeUntil<Q, A>(
       return await exchangeKeyed(engine, op, request, signal);
     } catch (error) {
       if (signal?.aborted) throw unanswered;
-      const code = codeOf(error);
-      if (!isLost(error) && code !== 'request.timeout' && code !== 'request.overload') throw error;
+      if (!isUnanswered(error)) throw error;
       // The result of the whole stays unknown, even if a later attempt was not sent.
       if (!(unanswered instanceof FitzError && unanswered.outcome === 'unknown')) unanswered = error;
       signal ??= cancelled();
@@ -47,12 +51,16 @@ export async function exchangeUntil<Q, A>(
   }
 }
 
-/** Is `client.exchange` for a request that the broker recognises as a duplicate, for as long as it surely does. */
+/**
+ * Is `client.exchange` for a request that the broker recognises as a duplicate, for as long as it surely does.
+ * `delaying` has fields that let the broker delay its reply. Only the first attempt has them, and it takes no slot.
+ */
 export async function exchangeKeyed<Q, A>(
   engine: Engine,
   op: Operation<Q, A>,
   request: Q,
   signal: AbortSignal | undefined,
+  delaying?: Partial<Q>,
 ): Promise<A> {
   const { clock, limits } = engine;
   const answerBy = clock.now() + limits.requestTimeoutMs;
@@ -62,7 +70,8 @@ export async function exchangeKeyed<Q, A>(
     writeBy = Math.min(writeBy, clock.now() + queueKeyedResendMs);
   };
   try {
-    return await engine.exchange(op, request, signal, { sent });
+    if (delaying === undefined) return await engine.exchange(op, request, signal, { sent });
+    return await engine.exchange(op, { ...request, ...delaying }, signal, { sent, labelled: () => {} });
   } catch (first) {
     if (!isLost(first)) throw first;
     error = first;

@@ -12,12 +12,13 @@ import type { ConsumeSettings } from '../gen/options.js';
 import { cancel } from '../gen/session.js';
 import { Alarm } from './alarm.js';
 import { checkConsumer } from './consumer_check.js';
-import { type Job, type QueueHandler, seesSignal } from './job.js';
+import type { Job, QueueHandler } from './job.js';
 import { Outcomes } from './outcomes.js';
 import { longestWaitMs, queueReceive, take } from './receive.js';
 import { Reporter } from './reporter.js';
 import { ReservationTime } from './reservation.js';
-import { QueueService, type Serving } from './service.js';
+import { seesSignal } from './sees_signal.js';
+import { QueueService, type RecallKind, type Serving } from './service.js';
 import { Slots } from './slots.js';
 
 /** A TAKE in flight. */
@@ -61,7 +62,8 @@ export class QueueConsumer implements AsyncDisposable {
     const alarm = new Alarm(engine.clock, () => this.#ring());
     const terms = { handler, signalled: seesSignal(handler), settings, reservation };
     const paused = (route: string, group: string): void => this.#slots.releasePaused(route, group);
-    const shop = { engine, ...terms, outcomes, reporter, alarm, paused, overdue: new Set<Job>() };
+    const flows = { isStopped: () => this.#state === 'stopped', sequentialSteps: new Set<string>() };
+    const shop = { engine, ...terms, ...flows, outcomes, reporter, alarm, paused, overdue: new Set<Job>() };
     this.#engine = engine;
     this.#selector = selector;
     this.#settings = settings;
@@ -119,7 +121,7 @@ export class QueueConsumer implements AsyncDisposable {
     };
     const serving: Serving = {
       sessionChanged: () => this.#sessionChanged(),
-      recall: (ids, paused) => this.#recall(ids, paused),
+      recall: (ids, kind) => this.#recall(ids, kind),
       retire: () => this.#retire(),
       drain: () => {
         stop();
@@ -189,7 +191,7 @@ export class QueueConsumer implements AsyncDisposable {
       const arrivedAt = this.#engine.clock.now();
       for (const message of messages)
         this.#slots.put({ session, message, reservedMs: reservationMs, reservedAt, arrivedAt });
-      if (request.recalled !== undefined) this.#slots.recall(request.recalled);
+      if (request.recalled !== undefined) this.#slots.recall(request.recalled, 'cancelled');
       if (session.over !== undefined) this.#slots.releaseLost();
       if (this.#state === 'stopped' || !session.taking) this.#slots.releaseBuffer();
       this.#failures = 0;
@@ -218,7 +220,7 @@ export class QueueConsumer implements AsyncDisposable {
     this.#reporter.report({ name: 'fitz.queue.request_failed', route: this.#selector, error });
   }
 
-  /** Cancels the TAKE and releases the buffer. The answer still arrives, and `#take` releases its messages. */
+  /** Cancels the TAKE, releases the buffer and ends stays. The answer still arrives, and `#take` releases its messages. */
   #withdraw(): void {
     const request = this.#request;
     if (request?.label && request.session.over === undefined) {
@@ -226,6 +228,7 @@ export class QueueConsumer implements AsyncDisposable {
       request.label = 0;
     }
     this.#slots.releaseBuffer();
+    for (const job of this.#slots.running) job.endStay();
   }
 
   // What drives it.
@@ -274,14 +277,14 @@ export class QueueConsumer implements AsyncDisposable {
     this.#changed();
   }
 
-  #recall(ids: ReadonlySet<bigint>, paused: boolean): void {
+  #recall(ids: ReadonlySet<bigint>, kind: RecallKind): void {
     const request = this.#request;
     // Beyond the limit, a job's first KEEP finds it cancelled.
-    if (!paused && request !== undefined && (request.recalled?.size ?? 0) < sdkQueueUnsettledMax) {
+    if (kind === 'cancelled' && request !== undefined && (request.recalled?.size ?? 0) < sdkQueueUnsettledMax) {
       request.recalled ??= new Set();
       for (const id of ids) request.recalled.add(id);
     }
-    this.#slots.recall(ids, paused);
+    this.#slots.recall(ids, kind);
     this.#changed();
   }
 

@@ -17,6 +17,9 @@ interface Frame {
 /** How many frames are read. A deeper trace is taken to end in an unknown place. */
 const framesMax = 64;
 
+/** How many names of sequential steps a consumer remembers. Names can contain IDs. */
+const sequentialNamesMax = 1024;
+
 const keepFrames = (_: unknown, frames: Frame[]): Frame[] => frames;
 
 /** Does nothing if `Error` is frozen. */
@@ -26,10 +29,10 @@ function setTraceHooks(limit: unknown, prepare: unknown): void {
 }
 
 /** Returns the caller's frames, followed by the async functions that await it, as far as each has only one awaiter. */
-function framesOfCaller(): Frame[] {
+function framesOfCaller(count: number = framesMax): Frame[] {
   const limit: unknown = Reflect.get(Error, 'stackTraceLimit');
   const prepare: unknown = Reflect.get(Error, 'prepareStackTrace');
-  setTraceHooks(framesMax, keepFrames);
+  setTraceHooks(count, keepFrames);
   const stack: unknown = new Error().stack;
   setTraceHooks(limit, prepare);
   return Array.isArray(stack) ? (stack as Frame[]) : [];
@@ -37,7 +40,7 @@ function framesOfCaller(): Frame[] {
 
 /** Reports whether the function that calls this is called by `Promise.race` or `Promise.any` itself. */
 export function isCalledByRace(): boolean {
-  const frame = framesOfCaller()[3]; // after those of framesOfCaller, of this function and of its caller
+  const frame = framesOfCaller(4)[3]; // after those of framesOfCaller, of this function and of its caller
   return frame !== undefined && !frame.getFileName() && ['race', 'any'].includes(frame.getFunctionName() ?? '');
 }
 
@@ -53,6 +56,8 @@ const isInBranch = (frames: Frame[]): boolean => frames.some((one) => typeof one
 /** What is known of a call. Its times count the microtasks in which calls begin or end. */
 interface Awaited {
   readonly began: number;
+  /** It and the other calls since the last instant at which none was in flight. */
+  readonly overlapping: readonly Awaited[];
   ended: number;
   /** Whether the code awaits it, by its trace. A call without a trace is taken to be awaited. */
   visibly: boolean;
@@ -64,25 +69,41 @@ interface Awaited {
  * Finds the steps of branches that the code has stopped awaiting, and that an undo may miss. A trace ends at a promise
  * with several reactions, as in p-limit. So a step whose trace does not reach the code counts as a branch if the code
  * awaits no other call meanwhile, or if it follows the result of such a branch.
+ *
+ * A trace costs about as much as the rest of a step. So a step that runs alone takes only one, and none once a trace has
+ * shown that the consumer's code awaits a step of that name outside any branch.
  */
 export class StrayBranches {
-  readonly #calls: Map<object, Awaited> = new Map();
+  readonly #sequentialNames: Set<string>;
+  readonly #inFlight: Map<object, Awaited> = new Map();
+  #overlapping: Awaited[] = [];
   #time = 0;
   #continuedAt = -1; // when the code last awaited a step outside any branch
   #returned = false;
+  #codeEnded = false;
   #latest: Awaited | undefined; // the call that has ended in this turn of the event loop
 
+  /** `sequentialNames` is shared by the runs of one consumer. */
+  constructor(sequentialNames: Set<string>) {
+    this.#sequentialNames = sequentialNames;
+  }
+
   #now(): number {
-    queueMicrotask(() => this.#time++);
+    void Promise.resolve().then(() => this.#time++);
     return this.#time;
   }
 
   begin(call: object): void {
-    this.#calls.set(call, { began: this.#now(), ended: Infinity, visibly: true, inBranch: () => false });
+    if (this.#inFlight.size === 0) this.#overlapping = [];
+    const overlapping = this.#overlapping;
+    const own = { began: this.#now(), overlapping, ended: Infinity, visibly: true, inBranch: () => false };
+    overlapping.push(own);
+    this.#inFlight.set(call, own);
   }
 
   end(call: object): void {
-    const ended = this.#calls.get(call) as Awaited;
+    const ended = this.#inFlight.get(call) as Awaited;
+    this.#inFlight.delete(call);
     ended.ended = this.#time++;
     this.#latest = ended;
     nextTurn(() => {
@@ -90,18 +111,25 @@ export class StrayBranches {
     });
   }
 
-  noteReturn(): void {
-    this.#returned = true;
+  noteCodeEnded(returned: boolean): void {
+    this.#codeEnded = true;
+    this.#returned = returned;
   }
 
   /** Is awaited by a step's call as it begins. That call later calls the result, which reports whether it is stray. */
-  async watch(call: object): Promise<() => boolean> {
-    const own = this.#calls.get(call) as Awaited;
-    const origin = framesOfCaller();
+  async watch(call: { readonly name: string }): Promise<() => boolean> {
+    const own = this.#inFlight.get(call) as Awaited;
+    const branch = this.#latest?.inBranch() ? this.#latest : undefined;
+    // Who has made the call matters only beside another call, or after a branch.
+    const beganAlone = this.#inFlight.size === 1 && branch === undefined;
+    const origin = beganAlone ? [] : framesOfCaller();
     const isByCode = reachesCode(origin) && !isInBranch(origin);
-    const follows = !isByCode && this.#latest?.inBranch() ? this.#latest : undefined;
+    const follows = isByCode ? undefined : branch;
     await new Promise<void>(nextTurn); // the code awaits the call
+    const isAlone = beganAlone && own.overlapping.length === 1 && !this.#codeEnded;
+    if (isAlone && this.#sequentialNames.has(call.name)) return () => this.#hasLeftAll(own);
     const first = framesOfCaller();
+    if (isAlone && reachesCode(first) && !isInBranch(first)) this.#noteSequential(call.name);
     own.visibly = reachesCode(first);
     const [inAll, since] = [first.some((one) => one.isPromiseAll?.()), follows?.ended ?? own.began];
     own.inBranch = () => (own.visibly ? inAll : follows !== undefined || !this.#awaitsAnotherBeside(own));
@@ -116,7 +144,17 @@ export class StrayBranches {
     };
   }
 
-  #awaitsAnotherBeside({ began }: Awaited): boolean {
-    return [...this.#calls.values()].some((other) => other.visibly && other.began <= began && other.ended >= began);
+  #noteSequential(name: string): void {
+    if (this.#sequentialNames.size >= sequentialNamesMax) this.#sequentialNames.clear();
+    this.#sequentialNames.add(name);
+  }
+
+  /** Reports whether the caller, which has taken no trace so far, is in a `Promise.all` that the code has left. */
+  #hasLeftAll({ began }: Awaited): boolean {
+    return (this.#continuedAt > began || this.#codeEnded) && framesOfCaller().at(-1)?.isPromiseAll?.() === true;
+  }
+
+  #awaitsAnotherBeside({ began, overlapping }: Awaited): boolean {
+    return overlapping.some((other) => other.visibly && other.began <= began && other.ended >= began);
   }
 }

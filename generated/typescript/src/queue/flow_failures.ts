@@ -5,13 +5,19 @@
 import { flowStoredFailureMessage } from '../gen/defaults.js';
 import type { QueueStepFailure } from '../gen/queue.js';
 import { originOf, withCause } from './causes.js';
-import { StepFailed } from './flow_errors.js';
+import { type CallFailure, FlowCancelled, StepFailed } from './flow_errors.js';
 import type { FlowStore } from './flow_store.js';
 import type { QueueMessage } from './message.js';
 
-/** How the last try of a step has failed in this run. */
-export interface NewFailure {
+/** How a step or a send has failed, in this run or an earlier one. */
+export interface Failure {
   readonly failure: QueueStepFailure;
+  /** Whether the job's graceful cancel has ended it. */
+  readonly cancelled?: boolean | undefined;
+}
+
+/** How the last try of a step has failed in this run. */
+export interface NewFailure extends Failure {
   /** What the function threw. */
   readonly cause: unknown;
   /** The error is final, or the step has used its own attempts. */
@@ -29,8 +35,8 @@ export class FlowFailures {
   /** The latest failed try of each step whose call has no result yet. */
   readonly unseen: Map<string, NewFailure> = new Map();
   readonly #store: FlowStore;
-  readonly #returned: Map<StepFailed, unknown> = new Map(); // with what the function threw in this run
-  readonly #unstored: Map<StepFailed, Unstored> = new Map();
+  readonly #returned: Map<CallFailure, unknown> = new Map(); // with what the function threw in this run
+  readonly #unstored: Map<CallFailure, Unstored> = new Map();
   #previous: string | undefined;
   #latest: Promise<void> = Promise.resolve(); // of the calls of `store`; the flow ends if it rejects
 
@@ -49,8 +55,8 @@ export class FlowFailures {
   }
 
   /** Returns the error of a step that has failed in this run, or of one whose failure is stored. */
-  returnFailure(step: string, failure: QueueStepFailure, fresh?: NewFailure): StepFailed {
-    const error = new StepFailed(step, failure);
+  returnFailure(step: string, { failure, cancelled }: Failure, fresh?: NewFailure): CallFailure {
+    const error = cancelled ? new FlowCancelled(step, failure.stillRunning) : new StepFailed(step, failure);
     if (fresh !== undefined) this.#unstored.set(error, { ...fresh, follows: this.#previous, position: this.count });
     this.unseen.delete(step);
     this.#returned.set(error, fresh?.cause);
@@ -80,7 +86,8 @@ export class FlowFailures {
 
   /** Decides what becomes of the job if an error that leaves the flow also escapes the handler. */
   escape(error: unknown, message: QueueMessage): void {
-    const failed = originOf(error, [...this.#returned.keys()]);
+    const candidates = [...this.#returned.keys()].filter((one) => one instanceof StepFailed);
+    const failed = originOf(error, candidates);
     if (failed === undefined) return;
     const unstored = this.#unstored.get(failed);
     if (unstored === undefined) return message.markFatal(failed, flowStoredFailureMessage, this.#returned.get(failed));

@@ -24,7 +24,6 @@ const keyOf = (step: string, kind: CallKind): string => `${kind} ${step}`;
 
 export class FlowJournal {
   readonly #clock: Clock;
-  readonly #startedAt: number;
   readonly #diverge: (divergence: QueueDivergence) => void;
   readonly #alarm: Alarm;
   readonly #unreached: Map<string, Entry> = new Map(); // in the order of the listing
@@ -32,6 +31,7 @@ export class FlowJournal {
   readonly #preceding: Set<Entry> = new Set(); // those of them for which results still wait
   readonly #followers: Map<string, string[]> = new Map(); // the keys of the entries that follow each result
   readonly #abandoned: Map<string, number> = new Map(); // how long each such step had run
+  #startedAt: number; // of the latest delivery
   #last: { readonly step: string; readonly kind: CallKind; readonly at: number };
   #heldCalls: { readonly first: string; readonly released: Deferred<void> } | undefined;
   #heldResults: Deferred<void> | undefined;
@@ -92,6 +92,11 @@ export class FlowJournal {
     if (this.#unreached.size === 0) this.#releaseCalls();
     this.#noteProgress();
     return entry;
+  }
+
+  /** Starts the run's age again, because it has stayed through a wait (Q-258). */
+  noteStayed(): void {
+    this.#startedAt = this.#clock.now();
   }
 
   /** Notes that the handler gets a result. */

@@ -5,7 +5,7 @@
 
 import { chainOf } from './causes.js';
 import { isCalledByRace } from './flow_awaits.js';
-import { StepFailed } from './flow_errors.js';
+import { isCallFailure } from './flow_errors.js';
 
 /** The promise of a call, or one that is chained to it. */
 class CallResult<T> extends Promise<T> {
@@ -13,6 +13,7 @@ class CallResult<T> extends Promise<T> {
   observed = false;
   readonly #owner: FlowPromises;
   readonly #onRace: (() => void) | undefined;
+  #chaining = false; // `then` reads the constructor too, which needs no trace
 
   constructor(source: Promise<T>, owner: FlowPromises, onRace?: () => void) {
     let fail: (error: unknown) => void = () => {};
@@ -32,7 +33,7 @@ class CallResult<T> extends Promise<T> {
     // Reading this property is all that Promise.race does with such a promise before it returns.
     Object.defineProperty(this, 'constructor', {
       get: (): unknown => {
-        if (isCalledByRace()) onRace();
+        if (!this.#chaining && isCalledByRace()) onRace();
         return CallResult;
       },
     });
@@ -48,7 +49,10 @@ class CallResult<T> extends Promise<T> {
     onError?: ((error: unknown) => B | PromiseLike<B>) | null,
   ): Promise<A | B> {
     this.observed = true;
-    return new CallResult(super.then(onValue, onError), this.#owner, this.#onRace);
+    this.#chaining = true;
+    const chained = super.then(onValue, onError);
+    this.#chaining = false;
+    return new CallResult(chained, this.#owner, this.#onRace);
   }
 }
 
@@ -75,7 +79,7 @@ export class FlowPromises {
   adopt(promise: { readonly observed: boolean }, error: unknown): boolean {
     const chain = chainOf(error);
     if (chain.some(this.#isEnd)) return true;
-    if (!chain.some((one) => one instanceof StepFailed)) return false;
+    if (!chain.some(isCallFailure)) return false;
     this.#failed.set(promise, error);
     this.#flush();
     return true;

@@ -6,7 +6,6 @@ import { atMost, Deferred, nextTurn, onAbort } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { codeOf, failure, isTransient } from '../base/failures.js';
 import { quote } from '../base/logging.js';
-import { isInScope, isOutsideScope, runInScope } from '../base/scope.js';
 import { reasonOf } from '../base/thrown.js';
 import type { Engine } from '../core/engine.js';
 import {
@@ -22,27 +21,23 @@ import {
   flowUnfinishedWaitMessage,
   flowUnhandledFailureMessage,
   queueFailureJoinMaxMs,
-  queueTimeoutGraceMs,
+  queueWaitJoinMaxMs,
 } from '../gen/defaults.js';
-import type { QueueDivergence, QueueStep } from '../gen/queue.js';
+import type { QueueDivergence, QueueStep, QueueStepsReply } from '../gen/queue.js';
 import { chainOf } from './causes.js';
 import { awaitFlowCode, StrayBranches } from './flow_awaits.js';
 import { type Call, FlowCalls } from './flow_calls.js';
-import { StepFailed, Unreplayable } from './flow_errors.js';
+import { FlowCancellation } from './flow_cancel.js';
+import { type CallFailure, FlowCancelled, isCallFailure, Unreplayable } from './flow_errors.js';
 import { FlowFailures } from './flow_failures.js';
+import { FlowFunctions } from './flow_functions.js';
 import { type CallKind, type Entry, FlowJournal } from './flow_journal.js';
 import { FlowNames } from './flow_names.js';
 import { FlowPromises } from './flow_promises.js';
-import { FlowStore, isStale } from './flow_store.js';
+import { FlowStore, isStale, type ReadFlags } from './flow_store.js';
 import { FlowWaits } from './flow_waits.js';
 import type { Handling, QueueMessage } from './message.js';
 import { reportHandler } from './reporter.js';
-
-/** One call of the function of a step or a send. */
-interface Invocation {
-  /** It has settled the job or made a rejected call, so its value may not stand for finished work. */
-  distrusted: boolean;
-}
 
 /** Why a scope has ended. */
 interface End {
@@ -62,20 +57,21 @@ export class FlowRun {
   readonly calls: FlowCalls;
   readonly journal: FlowJournal;
   readonly names: FlowNames = new FlowNames();
-  readonly branches: StrayBranches = new StrayBranches();
+  readonly cancellation: FlowCancellation = new FlowCancellation();
+  readonly branches: StrayBranches;
+  readonly functions: FlowFunctions;
   readonly #handling: Handling;
   readonly #promises: FlowPromises = new FlowPromises((error) => this.#isEnd(error));
   readonly #unbegun: Set<string> = new Set(); // the names of the calls that were made after the code had returned
-  readonly #invocations: Set<Invocation> = new Set();
   readonly #unfinishedWaits: Set<string> = new Set(); // their steps; only a replay can have several
   readonly #over: Deferred<void> = new Deferred(); // resolves when the scope has ended, or its code has
   readonly #stopped: Deferred<void> = new Deferred(); // resolves when the scope has ended, or waits for no more calls
   readonly #unwound: Deferred<void> = new Deferred(); // resolves when the code has ended, or is stuck in a call
-  readonly #cancellation: AbortController = new AbortController(); // of the functions
   /** While it is `returning`, calls that have begun may still store failures and make their first try. */
   #code: 'running' | 'returning' | 'closed' = 'running';
   #returned = false; // the code has returned a value
-  #finished = false; // the code has returned, and its failures are stored
+  #finished = false; // the code has returned or thrown its cancellation, and its failures are stored
+  #handedOver = false; // the scope has ended, so that another worker continues the job
   #left = false; // `perform` has settled
   #handlerReturned = false;
   #backgroundWaitReported = false;
@@ -87,7 +83,12 @@ export class FlowRun {
   constructor(engine: Engine, message: QueueMessage, handling: Handling) {
     this.engine = engine;
     this.message = message;
-    this.waits = new FlowWaits(engine, handling);
+    this.branches = new StrayBranches(handling.sequentialSteps);
+    this.functions = new FlowFunctions(engine, handling, () => this.checkBegun());
+    this.waits = new FlowWaits(engine, handling, () => {
+      handling.restartTimeout();
+      this.journal.noteStayed();
+    });
     this.store = new FlowStore(engine, message, handling);
     this.failures = new FlowFailures(this.store);
     this.calls = new FlowCalls(engine.clock, {
@@ -133,7 +134,7 @@ export class FlowRun {
     }
     const escaping = chainOf(result?.error);
     this.#promises.reportUncaught((error) => {
-      if (!escaping.includes(error)) this.#report(error);
+      if (!escaping.includes(error) && !this.cancellation.isCauseOf(error)) this.#report(error);
     });
     this.failures.escape(result?.error, this.message);
     throw result?.error;
@@ -143,12 +144,13 @@ export class FlowRun {
   #codeEnded(result: { value: unknown } | { error: unknown }): void {
     const returned = 'value' in result;
     this.#returned = returned;
-    if (returned) this.branches.noteReturn();
-    this.#code = returned ? 'returning' : 'closed';
+    this.branches.noteCodeEnded(returned);
+    const completes = returned || this.cancellation.isCauseOf(result.error);
+    this.#code = completes ? 'returning' : 'closed';
     if (this.#suspended) return this.#reportBackgroundWait(this.#end?.wait ?? '', flowUnfinishedWaitMessage);
     const { divergence } = this.journal;
     if (divergence !== undefined && this.#end === undefined) {
-      if (returned) this.#diverge(divergence);
+      if (completes) this.#diverge(divergence);
       else if (this.journal.lacksOrderedCall) this.#diverge(divergence, result);
     }
     if (returned && this.#waiting !== undefined) this.fail(new Unreplayable(this.#waiting, flowUnfinishedWaitMessage));
@@ -178,9 +180,20 @@ export class FlowRun {
     if (error !== undefined) throw error;
   }
 
-  /** Rejects the job if a failure becomes an unhandled rejection, or reports that if the delivery has ended by then. */
-  watchFailure(failed: StepFailed): void {
+  /** Reports whether an error that escapes the handler is the job's cancellation, and the broker knows of that. */
+  isFinishedBy(error: unknown): boolean {
+    return this.#finished && this.#end === undefined && this.cancellation.isCauseOf(error);
+  }
+
+  /**
+   * Notes that the code gets a failure. If that becomes an unhandled rejection, it rejects the job, or reports it if the
+   * delivery has ended by then. A `FlowCancelled` is at most reported, so that the other branches can clean up.
+   */
+  noteFailure(failed: CallFailure): void {
+    this.calls.noteFailure();
+    if (failed instanceof FlowCancelled) this.cancellation.noteReturned(failed);
     this.engine.platform.takeUnhandled?.(failed, () => {
+      if (failed instanceof FlowCancelled) return void this.#promises.adopt({ observed: false }, failed);
       const text = `step ${quote(failed.step)} ${flowUnhandledFailureMessage}`;
       if (this.#settled || this.#handlerReturned) this.#report(new Error(text, { cause: failed }));
       else this.#reject(text, failed);
@@ -234,7 +247,8 @@ export class FlowRun {
       this.journal.open(this.store.listed.values(), extraPatienceMs);
       this.check();
     } catch (error) {
-      this.fail(error);
+      // The job has restarted, and belongs to a later delivery (Q-246).
+      this.fail(codeOf(error) === 'queue.inflight_expired' ? this.#endStaleDelivery('') : error);
     }
     return this.#end === undefined;
   }
@@ -260,12 +274,16 @@ export class FlowRun {
 
   /** Lets running functions store their values, and the code run its `finally` blocks. Then it cancels the rest. */
   async #join(): Promise<void> {
+    if (this.#handedOver) {
+      const ended = Promise.all(this.calls.ends);
+      await atMost(this.engine.clock, queueWaitJoinMaxMs, ended, this.#handling.cancellation).catch(() => {});
+    }
     const all = Promise.all([...this.calls.ends, this.#suspended || this.#unwound.promise]);
     await atMost(this.engine.clock, queueFailureJoinMaxMs, all);
     if (this.calls.ends.length > 0) this.#warnOfOverdueStep('queue_failure_join_max');
     this.#code = 'closed';
     this.#stopped.resolve();
-    if (this.#invocations.size > 0) this.#cancellation.abort(new DOMException('the flow has ended', 'AbortError'));
+    if (this.functions.anyRuns) this.functions.cancelAll(new DOMException('the flow has ended', 'AbortError'));
   }
 
   #warnOfOverdueStep(limit: string): void {
@@ -277,7 +295,7 @@ export class FlowRun {
     if (divergence !== undefined && isAwaited && this.#handling.timedOut) this.#diverge(divergence);
     if (this.#finished) this.#code = 'closed';
     else this.#endWith(this.waits.suspension ?? failure('handle.stale', 'the handler was cancelled'));
-    this.#cancellation.abort(this.#handling.cancellation.reason);
+    this.functions.cancelAll(this.#handling.cancellation.reason);
   }
 
   get #suspended(): boolean {
@@ -307,7 +325,7 @@ export class FlowRun {
 
   /** Rejects a second scope, also after the first has ended, and returns the error. */
   rejectSecondUse(): FitzError {
-    this.distrustCaller();
+    this.functions.distrustCaller();
     return this.#reject(`flow: ${flowOpenedTwiceMessage}`);
   }
 
@@ -347,9 +365,9 @@ export class FlowRun {
     return this.#closedError;
   }
 
-  /** Waits for a time, and throws as soon as `check` does because the scope or its code has ended. */
-  async pause(ms: number): Promise<void> {
-    await atMost(this.engine.clock, ms, this.#over.promise);
+  /** Waits for a time or until it is woken, and throws as soon as `check` does because the scope or its code has ended. */
+  async pause(ms: number, woken: Promise<void>): Promise<void> {
+    await atMost(this.engine.clock, ms, Promise.race([this.#over.promise, woken]));
     this.check();
   }
 
@@ -376,7 +394,7 @@ export class FlowRun {
         this.checkNotEnded();
         return value;
       } catch (error) {
-        if (error instanceof StepFailed && this.#end === undefined) throw error;
+        if (isCallFailure(error) && this.#end === undefined) throw error;
         this.fail(error, name);
         return this.#failCall();
       } finally {
@@ -398,9 +416,13 @@ export class FlowRun {
   }
 
   /** Is `call` for a wait. One without a timeout is rejected if the code races it, because it might never end. */
-  callWait<T>(name: string, options: { timeoutMs?: unknown } | null, work: (call: Call) => Promise<T>): Promise<T> {
+  callWait<T>(
+    name: string,
+    options: { timeoutMs?: unknown; until?: unknown } | null,
+    work: (call: Call) => Promise<T>,
+  ): Promise<T> {
     const reject = (): void => this.fail(new Unreplayable(name, flowTimerAroundWaitMessage));
-    return this.call(name, work, options?.timeoutMs === undefined ? reject : undefined);
+    return this.call(name, work, (options?.timeoutMs ?? options?.until) === undefined ? reject : undefined);
   }
 
   /** Whether an error is the one with which calls fail after the scope or its code has ended. */
@@ -408,17 +430,12 @@ export class FlowRun {
     return error !== undefined && (error === this.#end?.cause || error === this.#closedError);
   }
 
-  /** Whether the caller is known to be the function of a step or a send. */
-  get #calledByFunction(): boolean {
-    return [...this.#invocations].some((invocation) => isInScope(invocation));
-  }
-
   #admit(name: string): void {
     if (this.#suspended) this.#reportBackgroundWait(name, flowAfterSuspensionMessage);
     else if (this.#returned && this.#end === undefined) this.#reportUnbegun(name);
     this.check();
-    if (this.#calledByFunction) {
-      this.distrustCaller();
+    if (this.functions.includeCaller) {
+      this.functions.distrustCaller();
       throw new Unreplayable(name, flowInsideStepMessage);
     }
   }
@@ -440,7 +457,7 @@ export class FlowRun {
    * does it settle in a loop that ignores errors.
    */
   async #failCall(): Promise<never> {
-    const byFunction = this.#calledByFunction;
+    const byFunction = this.functions.includeCaller;
     await new Promise<void>(nextTurn); // the code may be about to end
     this.#failedCalls++;
     // A rejected call is often one that the code does not await, and its job is a dead letter whatever the code does.
@@ -454,15 +471,21 @@ export class FlowRun {
 
   /**
    * Runs the requests of a wait, after the running calls have returned and the code has reacted to them. Unless its
-   * result is `known` from the listing, it first waits for the journal.
+   * result is `known` from the listing, it first waits for the journal. A restart has no entry.
    */
-  async wait<T>(call: Call, entry: Entry, known: boolean, requests: () => Promise<T>): Promise<T> {
+  async wait<T>(
+    call: Call,
+    step: string,
+    entry: Entry | undefined,
+    known: boolean,
+    requests: () => Promise<T>,
+  ): Promise<T> {
     const { calls, journal } = this;
     calls.stopAwaiting(call);
-    this.#unfinishedWaits.add(entry.step);
+    this.#unfinishedWaits.add(step);
     try {
       do {
-        if (!known && journal.holdsCalls) await journal.holdCall(entry.step);
+        if (!known && journal.holdsCalls) await journal.holdCall(step);
         if (journal.holdsResult(entry)) await journal.holdResult();
         await calls.awaitRunning();
         await this.#answering;
@@ -475,19 +498,31 @@ export class FlowRun {
       };
       this.#answering = answer.then(answered, answered);
       const result = await answer;
-      journal.noteResult(entry.step, 'wait');
+      journal.noteResult(step, 'wait');
       return result;
+    } catch (error) {
+      if (error instanceof FlowCancelled) {
+        this.check();
+        journal.noteResult(step, 'wait');
+        this.noteFailure(error);
+      }
+      throw error;
     } finally {
-      this.#unfinishedWaits.delete(entry.step);
+      this.#unfinishedWaits.delete(step);
     }
   }
 
   /**
    * Returns what a call that begins now must run before its function (Q-172, Q-231). That waits for the journal unless
    * the call has no entry, waits for the work that the function may undo, and stores the failures on which it may be
-   * acting. It then sends the entry, and returns the step as it is now.
+   * acting. It then sends the entry with `readBeforeFunction`.
    */
-  preparation(call: Call, step: string, entry: Entry | undefined): () => Promise<QueueStep | undefined> {
+  preparation(
+    call: Call,
+    step: string,
+    entry: Entry | undefined,
+    shield: boolean,
+  ): () => Promise<QueueStepsReply | undefined> {
     const { calls, failures, journal } = this;
     const [seen, mustWait] = [failures.count, calls.isClosed(call.undoable)];
     return async () => {
@@ -496,27 +531,70 @@ export class FlowRun {
         await calls.awaitUndoable(call);
         await new Promise<void>(nextTurn); // the code reacts to their results
       }
-      return await journal.during(this.#begin(step, entry, mustWait ? failures.count : seen));
+      return await journal.during(this.#begin(step, entry, shield, mustWait ? failures.count : seen));
     };
   }
 
-  async #begin(step: string, entry: Entry | undefined, failures: number): Promise<QueueStep | undefined> {
+  async #begin(
+    step: string,
+    entry: Entry | undefined,
+    shield: boolean,
+    failures: number,
+  ): Promise<QueueStepsReply | undefined> {
     await this.failures.store(() => this.checkBegun(), failures);
     this.checkBegun();
     if (entry !== undefined) this.store.entries.set(step, entry.call);
-    return await this.readStep(step);
+    return await this.readBeforeFunction(step, shield);
   }
 
-  /** Returns a step as it is now. If the reservation has ended, it ends the delivery as a wait would (Q-151). */
-  async readStep(step: string): Promise<QueueStep | undefined> {
+  /** Whether the process has got the signal to stop. */
+  get isStopping(): boolean {
+    return this.#handling.stopping;
+  }
+
+  /** Returns undefined if the job's cancel ends the call, and ends the scope if another worker is to take over. */
+  async readBeforeFunction(step: string, shield: boolean): Promise<QueueStepsReply | undefined> {
     try {
-      return await this.store.read(step);
+      const reply = await this.#read(step, { shield: shield || undefined, stopping: this.isStopping || undefined });
+      if (reply.handOver) this.#handOver(step);
+      return reply;
+    } catch (error) {
+      if (codeOf(error) !== 'queue.job_cancelled') throw error;
+      this.cancellation.request();
+      return undefined;
+    }
+  }
+
+  /** Ends the scope, so that the job is released when its running functions have finished (Q-257). */
+  #handOver(step: string): never {
+    this.checkBegun();
+    const error = failure('job.suspended', `the worker is stopping, and leaves step ${quote(step)} to another`);
+    this.engine.platform.takeUnhandled?.(error, () => {}); // a branch that nothing awaits must not end the drain
+    this.#handedOver = true;
+    this.#handling.releaseOnReturn(error);
+    this.#endWith(error);
+    throw error;
+  }
+
+  /** Returns a step after its function has run, which neither a cancel nor a stopping worker prevents. */
+  async readStep(step: string): Promise<QueueStep | undefined> {
+    return (await this.#read(step, { shield: true })).steps[0];
+  }
+
+  /** Reads a step as it is now. If the reservation has ended, it ends the delivery as a wait would (Q-151). */
+  async #read(step: string, flags: ReadFlags): Promise<QueueStepsReply> {
+    try {
+      return await this.store.read(step, flags);
     } catch (error) {
       if (!isStale(error)) throw error;
       this.checkBegun();
-      this.#handling.releaseInDoubt();
-      throw this.waits.endDelivery(this.message.route, step);
+      throw this.#endStaleDelivery(step);
     }
+  }
+
+  #endStaleDelivery(step: string): unknown {
+    this.#handling.releaseInDoubt();
+    return this.waits.endDelivery(this.message.route, step);
   }
 
   /** Settles as the tries of a step's or a send's function do, which begin unless the scope has ended. */
@@ -528,42 +606,5 @@ export class FlowRun {
     } finally {
       this.store.running.delete(step);
     }
-  }
-
-  /** Calls the function of a step or a send. `life` is aborted when the scope cancels its functions. */
-  async invoke<T>(
-    step: string,
-    work: (signal: AbortSignal) => PromiseLike<T> | T,
-    life: AbortController = new AbortController(),
-  ): Promise<T> {
-    const invocation = { distrusted: false };
-    const { signal } = this.#cancellation;
-    const stopListening = onAbort(signal, () => life.abort(signal.reason));
-    const stopWatching = onAbort(life.signal, () => this.#watchCancelled(step, invocation));
-    this.#invocations.add(invocation);
-    try {
-      const value = await runInScope(invocation, () => work(life.signal));
-      if (invocation.distrusted) this.checkBegun();
-      return value;
-    } finally {
-      this.#invocations.delete(invocation);
-      stopListening();
-      stopWatching();
-    }
-  }
-
-  /** Warns if a function outlasts its cancellation by queue_timeout_grace, because its effect may yet happen (Q-173). */
-  #watchCancelled(step: string, invocation: Invocation): void {
-    this.engine.later(queueTimeoutGraceMs, () => {
-      if (this.#invocations.has(invocation)) this.#handling.warnOfRunningFunction(step);
-    });
-  }
-
-  /**
-   * Keeps the calling function's value from being stored, if the scope has ended or the job is settled by then. A
-   * browser cannot tell which function calls, so there it applies to all that run.
-   */
-  distrustCaller(): void {
-    for (const invocation of this.#invocations) if (!isOutsideScope(invocation)) invocation.distrusted = true;
   }
 }

@@ -33,6 +33,14 @@ export type StoredJson<T> = unknown extends T
                     | Extract<T[K], undefined>;
                 };
 
+let sharedJson: PayloadCodec<unknown> | undefined;
+
+/** Returns the codec of values without a type. It is shared, because making one costs more than a small value does. */
+export function uncheckedJson<T>(): PayloadCodec<T> {
+  sharedJson ??= codecOf(undefined);
+  return sharedJson as PayloadCodec<T>;
+}
+
 /** The codec of one call. */
 export class FlowValues<T> {
   readonly #type: PayloadType<T> | undefined;
@@ -40,7 +48,7 @@ export class FlowValues<T> {
 
   constructor(type: PayloadType<T> | undefined) {
     this.#type = type;
-    this.#codec = codecOf(type);
+    this.#codec = type === undefined ? uncheckedJson() : codecOf(type);
   }
 
   async encode(step: string, value: T): Promise<Uint8Array> {

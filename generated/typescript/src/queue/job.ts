@@ -20,6 +20,7 @@ import type { Outcomes } from './outcomes.js';
 import { never, Renewal, type Reserved, timerSlackMs } from './renewal.js';
 import { type Reporter, reportHandler, type Topic } from './reporter.js';
 import type { ReservationTime } from './reservation.js';
+import { QueueService } from './service.js';
 import {
   reservationEnded,
   type Settlement,
@@ -65,31 +66,34 @@ export interface Workshop {
   readonly overdue: Set<Job>;
   /** It calls `look` of every running job. */
   readonly alarm: Alarm;
+  /** Whether the consumer takes no more jobs. */
+  readonly isStopped: () => boolean;
+  /** The names of the steps that the handler has awaited outside any branch. */
+  readonly sequentialSteps: Set<string>;
   /** Is called when a handler pauses a group, or with an empty group the whole queue. */
   readonly paused: (route: string, group: string) => void;
 }
 
-/** Why a delivery ends with a snooze: an error has interrupted a step, or the flow has diverged (Q-175, Q-233). */
+/**
+ * Why a delivery ends without using an attempt: an error has interrupted a step, the flow has diverged, or another
+ * worker is to continue it (Q-175, Q-233, Q-257).
+ */
 interface Postponement {
   readonly cause: unknown;
   readonly divergence?: QueueDivergence;
   /** The error with which the code of a diverged flow has failed. */
   readonly reason?: string;
-}
-
-/** The start of an arrow function whose parameters have no defaults and no rest. */
-const plainArrow = /^(async)?\s*(\([\w$\s,:{}]*\)|[\w$]+)\s*=>/;
-
-/**
- * Reports whether a handler can see its signal, which costs more than all the rest of a short job. Only an arrow
- * function without a parameter at the signal's index provably cannot, because it has no `arguments`.
- */
-export function seesSignal(handler: (...args: never[]) => unknown, index = 1): boolean {
-  return handler.length > index || !plainArrow.test(Function.prototype.toString.call(handler));
+  /** The job is released instead of snoozed, and nothing is logged. */
+  readonly handedOver?: boolean;
 }
 
 /** The reason for the signals of all handlers that have ended. A new one would take a stack trace each time. */
 let handlerEnded: DOMException | undefined;
+
+function reasonOfEnd(): DOMException {
+  handlerEnded ??= new DOMException('the handler has ended', 'AbortError');
+  return handlerEnded;
+}
 
 /** One run of a handler: when it is cancelled, and which outcome its message gets (Q-33, Q-34). */
 export class Job implements Handling {
@@ -117,6 +121,8 @@ export class Job implements Handling {
   #blamed: unknown; // the error that its retry or rejection describes
   #settledBy: 'handler' | 'consumer' | undefined;
   #commit: Promise<unknown> | undefined; // in flight; it never rejects
+  #handled: Promise<unknown> | undefined; // the handler's call, with the choice of its outcome
+  #uploading: Promise<void> | void = undefined; // its large result; it never rejects
 
   constructor(shop: Workshop, reserved: Reserved, now: number) {
     const { session, message } = reserved;
@@ -142,19 +148,43 @@ export class Job implements Handling {
       return this.#end();
     }
     this.#begun = true;
+    let hookError: unknown;
+    const handle = (): Promise<unknown> => (this.#handled ??= this.#handle());
+    const failureOf = engine.hooks?.process && this.#failureOf.bind(this);
     try {
-      const value = await this.#call();
+      const traced = handleTraced(engine, 'queue.process', this.message, handle, failureOf);
+      await traced;
+      if (traced !== this.#handled) await this.#handled;
+    } catch (error) {
+      hookError = error;
+      await this.#handled?.catch(() => {}); // it has dealt with its own error
+    }
+    if (this.#handled === undefined) this.#threw(hookError ?? new Error('the hook extract has not called the handler'));
+    if (this.#uploading !== undefined) await this.#uploading;
+    this.#end();
+  }
+
+  /** Calls the handler and chooses its outcome. It runs inside the hooks, so that a failure is logged there (Q-260). */
+  async #handle(): Promise<unknown> {
+    const { clock } = this.#shop.engine;
+    try {
+      let value: unknown;
+      try {
+        value = await this.#call();
+      } catch (error) {
+        if (!this.message.flowRun?.isFinishedBy(error)) throw error;
+      }
       if (this.#commit !== undefined) await this.#commit; // a completion that overtook it would make it fail
       this.message.noteHandlerReturned();
-      this.#detectStall(engine.clock.now());
+      this.#detectStall(clock.now());
       if (value !== undefined && value !== null) this.#keepResult(value);
-      const uploading = this.#returned();
-      if (uploading !== undefined) await uploading;
+      this.#uploading = this.#returned();
+      return value;
     } catch (error) {
-      this.#detectStall(engine.clock.now());
+      this.#detectStall(clock.now());
       this.#threw(error);
+      throw error;
     }
-    this.#end();
   }
 
   /** Waits until the first KEEP has succeeded or the job is cancelled, and returns the time. */
@@ -172,6 +202,7 @@ export class Job implements Handling {
     // A handler that cannot see its signal has finished its work even if it was cancelled.
     const interrupted = this.cancelled && (signalled || this.#flowEnd !== undefined);
     if (interrupted || message.hasResult || this.#settledBy === 'handler' || this.#outcomeFixed) return;
+    if (message.flowRun?.cancellation.isReturned) return; // a cancelled job has no result
     const type = Object.prototype.toString.call(value); // unlike instanceof, also right for another realm
     if (type === '[object ArrayBuffer]') return message.setResult(new Uint8Array(value as ArrayBuffer));
     if (typeof value === 'string' || type === '[object Uint8Array]') {
@@ -247,13 +278,15 @@ export class Job implements Handling {
 
   #snooze(postponed: Postponement): void {
     this.#sendSnooze(postponed);
+    if (postponed.handedOver) return;
     if (postponed.divergence === undefined) this.reportFailure(postponed.cause);
     else reportHandler(this.#shop.engine, this.message, postponed.cause);
   }
 
   /** Has a postponed job redelivered without using an attempt. The pause keeps it from spinning. */
-  #sendSnooze({ divergence, reason }: Postponement): void {
+  #sendSnooze({ divergence, reason, handedOver }: Postponement): void {
     if (this.#settledBy !== undefined) return;
+    if (handedOver) return this.release();
     const snooze = settlementOf(this.message.delivery, QueueOutcome.snooze, reason, BigInt(queueStepPauseMs));
     this.#deliver({ ...snooze, divergence });
   }
@@ -303,14 +336,12 @@ export class Job implements Handling {
   #end(): void {
     this.#stopRunning('ended');
     this.#renewal.stop();
-    if (this.#life === undefined) return;
-    handlerEnded ??= new DOMException('the handler has ended', 'AbortError');
-    this.#life.abort(handlerEnded);
+    this.#life?.abort(reasonOfEnd());
   }
 
   #stopRunning(state: 'cancelled' | 'timed out' | 'ended'): void {
     this.#state = state;
-    this.#cancellation?.abort();
+    this.#cancellation?.abort(state === 'ended' ? reasonOfEnd() : undefined);
   }
 
   #call(): unknown {
@@ -319,10 +350,8 @@ export class Job implements Handling {
     const handler = message.unfetched ? this.#fetchAndCall.bind(this) : this.#shop.handler;
     const signal = this.#life?.signal as AbortSignal; // undefined only where the handler cannot see it
     if (signal !== undefined) lookFirst(signal, () => this.#expire(engine.clock.now()));
-    const failureOf = engine.hooks?.process && this.#failureOf.bind(this);
     const call = (): unknown => handler(message, signal);
-    const run = message.unique === '' ? call : () => runWithOwnKey(engine, message, () => this.#unsettled, call);
-    return handleTraced(engine, 'queue.process', message, run, failureOf);
+    return message.unique === '' ? call() : runWithOwnKey(engine, message, () => this.#unsettled, call);
   }
 
   get #unsettled(): boolean {
@@ -331,7 +360,7 @@ export class Job implements Handling {
 
   /** Returns the timeout if it fails the attempt, however the handler has ended, and otherwise the handler's error. */
   #failureOf(error: unknown): unknown {
-    if (this.#suspended) return undefined;
+    if (this.#suspended || this.#snoozing?.handedOver) return undefined;
     const mayComplete = error === undefined && this.#postponed === undefined;
     const completes = mayComplete && (!this.#shop.signalled || this.#shop.settings.completeOnReturn);
     return this.timedOut && !completes && this.#settledBy !== 'handler' ? this.#timeout() : error;
@@ -399,6 +428,38 @@ export class Job implements Handling {
     if (this.#settledBy !== undefined) return;
     this.#expired = true;
     this.#cancel('the job was cancelled');
+  }
+
+  /** Stops the running steps of a job that has a graceful cancel, or releases it if it has not started (Q-254). */
+  recallGracefully(): void {
+    if (!this.#begun) this.recall();
+    else this.message.flowRun?.cancellation.request(); // a flow that opens later learns of it from the broker
+  }
+
+  /** Ends a wait through which the run stays in its worker, because that is draining (Q-258). */
+  endStay(): void {
+    this.message.flowRun?.waits.endStay();
+  }
+
+  get mayStayMs(): number {
+    return this.cancelled || this.#shop.isStopped() ? 0 : this.#limitAt - this.#shop.engine.clock.now();
+  }
+
+  restartTimeout(): void {
+    const { engine, settings } = this.#shop;
+    if (!this.cancelled && settings.timeoutMs > 0) this.#limitAt = engine.clock.now() + settings.timeoutMs;
+  }
+
+  get stopping(): boolean {
+    return this.#shop.engine.service(QueueService).stopping;
+  }
+
+  get sequentialSteps(): Set<string> {
+    return this.#shop.sequentialSteps;
+  }
+
+  releaseOnReturn(cause: unknown): void {
+    this.#postponed ??= { cause, handedOver: true };
   }
 
   /** Releases the message, unless it has an outcome. */

@@ -74,6 +74,16 @@ export interface Handling {
   readonly startedAt: number;
   /** Whether the handler has exceeded the consumer's timeout. */
   readonly timedOut: boolean;
+  /** How long the run may stay in its worker at most: until the consumer's timeout, and not at all in a drain. */
+  readonly mayStayMs: number;
+  /** Starts the consumer's timeout again, because the run continues in a new delivery (Q-258). */
+  restartTimeout(): void;
+  /** Whether the process has got the signal to stop, so that flows are handed over between their steps (Q-257). */
+  readonly stopping: boolean;
+  /** Fixes the delivery's outcome as `release`, because the flow has ended with this error to be handed over. */
+  releaseOnReturn(cause: unknown): void;
+  /** The names of the steps that the consumer's code has awaited outside any branch. */
+  readonly sequentialSteps: Set<string>;
   /** Reports a failed request that does not fail the handler. */
   reportFailure(error: unknown): void;
   /** Whether the handler was told to stop, or has ended. */
@@ -108,6 +118,9 @@ export interface Fatal {
   /** It becomes the error's cause only once the handler has ended, because a later run could not see the same. */
   readonly cause?: unknown;
 }
+
+/** Encodes a job as a typed handle does. */
+export type BodyEncoder = (value: unknown) => Uint8Array | Promise<Uint8Array>;
 
 const noHeaders: Readonly<Record<string, string>> = Object.freeze({});
 
@@ -153,6 +166,7 @@ export class QueueMessage {
   #fatal: Fatal | undefined;
   #flowResult: Promise<unknown> | undefined;
   #run: FlowRun | undefined; // once `flow` has opened its scope
+  #encodeBody: BodyEncoder | undefined;
 
   /** @internal */
   constructor(session: Session, route: string, delivery: QueueDelivery, body: Uint8Array, files: Files, index: number) {
@@ -220,6 +234,21 @@ export class QueueMessage {
   /** Notes that the handler has returned, which its flow must have done before. @internal */
   noteHandlerReturned(): void {
     if (this.#run?.noteHandlerReturned()) this.#flowResult?.catch(() => {}); // the worker reports that error
+  }
+
+  /** The run of its flow, once that is opened. @internal */
+  get flowRun(): FlowRun | undefined {
+    return this.#run;
+  }
+
+  /** The codec of the typed handle that consumes it, for the body of a restart. @internal */
+  get encodeBody(): BodyEncoder | undefined {
+    return this.#encodeBody;
+  }
+
+  /** @internal */
+  set encodeBody(encode: BodyEncoder) {
+    this.#encodeBody = encode;
   }
 
   /** Notes that a session has ended or was opened. @internal */
@@ -399,7 +428,7 @@ export class QueueMessage {
   async commit(commit: Commit, options: CallOptions = {}): Promise<bigint[]> {
     const signal = signalOf(options);
     const { size } = checkCommit(commit);
-    this.#run?.distrustCaller();
+    this.#run?.functions.distrustCaller();
     const apply = async (settled: () => void): Promise<bigint[]> => {
       try {
         const results = await this.#apply(commit, signal);
@@ -455,6 +484,10 @@ export class QueueMessage {
    * the job is redelivered in 5 s (queue_step_pause) without using an attempt. Steps that still run when the flow or
    * its function ends get 30 s (queue_failure_join_max) to finish.
    *
+   * After a graceful cancel of the job, a call rejects with `FlowCancelled`. If that leaves the function, this call
+   * rejects with it too, and a handler should let it pass. After the signal of `runUntilSignal`, the flow ends before
+   * its next step, with `job.suspended`. Running steps finish, and another worker continues the job.
+   *
    * No new step begins until a run has repeated every call of the earlier runs. If it does not, as after a step was
    * renamed, the job has diverged: this call rejects with `config.invalid`, and the job is delayed without using an
    * attempt until a worker's code fits it again. Say what a change means with `patched`, `added` or `removed`.
@@ -501,7 +534,7 @@ export class QueueMessage {
     try {
       signal?.throwIfAborted();
       const settlement = make();
-      this.#run?.distrustCaller();
+      this.#run?.functions.distrustCaller();
       if (settlement.outcome === QueueOutcome.complete) this.#run?.checkCompletion();
       if (this.#handling === undefined) await this.#settleReceived(settlement, signal);
       else await orAbort(this.#handling.settle(settlement), signal);

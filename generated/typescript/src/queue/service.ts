@@ -6,12 +6,15 @@ import type { Service } from '../core/service.js';
 import { decode, type Session } from '../core/session.js';
 import { queueClosing, queueRecall } from '../gen/queue.js';
 
+/** Why the broker recalls jobs: they are cancelled, are only paused, or have a graceful cancel. */
+export type RecallKind = 'cancelled' | 'paused' | 'graceful';
+
 /** A consumer that can hold a message. */
 export interface Serving {
   /** Called when a session has ended, and when one was opened. */
   sessionChanged(): void;
-  /** Called with the IDs of reserved jobs that were cancelled, or only paused. They may belong to another consumer. */
-  recall(ids: ReadonlySet<bigint>, paused: boolean): void;
+  /** Called with the IDs of reserved jobs that the broker recalls. They may belong to another consumer. */
+  recall(ids: ReadonlySet<bigint>, kind: RecallKind): void;
   /** Takes no more work in this session, and waits for what must be finished in it. */
   retire(): Promise<unknown>;
   drain(): Promise<void>;
@@ -48,6 +51,8 @@ export class QueueService implements Service {
   readonly outboxLosses: Record<'unknown' | 'unsent' | 'dropped', number> = { unknown: 0, unsent: 0, dropped: 0 };
   /** Why outboxes take no more messages. */
   finishing: FitzError | undefined;
+  /** Whether `runUntilSignal` has got its signal, so that flows are handed over between their steps (Q-257). */
+  stopping = false;
   /** Whether the program has called `receive`. */
   hasReceived = false;
   /** Is called when the program has learned of abandoned messages. */
@@ -64,9 +69,10 @@ export class QueueService implements Service {
   }
 
   received(_session: Session, _type: number, value: Uint8Array): boolean {
-    const { messageIds, paused = false } = decode(queueRecall, value, 'a recall of jobs');
+    const { messageIds, paused, graceful } = decode(queueRecall, value, 'a recall of jobs');
     const ids = new Set(messageIds);
-    for (const consumer of this.consumers) consumer.recall(ids, paused);
+    for (const consumer of this.consumers)
+      consumer.recall(ids, paused ? 'paused' : graceful ? 'graceful' : 'cancelled');
     return true;
   }
 

@@ -7,6 +7,7 @@ import { QueueOutcome } from '../gen/queue.js';
 import { Job, type Workshop } from './job.js';
 import type { Reserved } from './renewal.js';
 import { reportHandler } from './reporter.js';
+import type { RecallKind } from './service.js';
 import { settlementOf, unstartedRelease } from './settle.js';
 
 /** The running handlers of a consumer, and the buffer of messages that wait for one. */
@@ -100,8 +101,12 @@ export class Slots {
   }
 
   /** Releases the buffered ones of these jobs. Unless they are only paused, it cancels the running ones. */
-  recall(ids: ReadonlySet<bigint>, paused = false): void {
-    for (const job of this.running) if (!paused && ids.has(job.message.id)) job.recall();
+  recall(ids: ReadonlySet<bigint>, kind: RecallKind): void {
+    for (const job of this.running) {
+      if (!ids.has(job.message.id)) continue;
+      if (kind === 'cancelled') job.recall();
+      if (kind === 'graceful') job.recallGracefully();
+    }
     this.#releaseIf(({ message }) => ids.has(message.id));
   }
 

@@ -17,9 +17,10 @@ import { queueRoutes } from '../gen/routes.js';
 import type { StreamMethods } from '../gen/stream_methods.js';
 import { checkHandler, prepareConsumer } from '../queue/consume.js';
 import type { QueueConsumer } from '../queue/consumer.js';
-import { type QueueHandler, seesSignal } from '../queue/job.js';
+import type { QueueHandler } from '../queue/job.js';
 import type { QueueMessage } from '../queue/message.js';
 import { queueReceive } from '../queue/receive.js';
+import { seesSignal } from '../queue/sees_signal.js';
 import { ensureConsumer, watchConsumer } from './consumer_watch.js';
 
 export type { QueueConsumer, QueueHandler };

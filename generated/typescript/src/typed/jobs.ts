@@ -5,14 +5,14 @@
 import { codeOf } from '../base/failures.js';
 import type { FitzError } from '../exports.js';
 import { checkHandler } from '../queue/consume.js';
-import { seesSignal } from '../queue/job.js';
+import { seesSignal } from '../queue/sees_signal.js';
 import type { QueueHandler, QueueMessage } from '../queue.js';
 import { payloadError } from './codec.js';
 import type { Payload } from './payload.js';
 
 /**
  * Handles one job, like a `QueueHandler`. If the queue's handle has a result type, it returns the result. A handler
- * that has given its message an outcome, or whose signal has aborted, may return undefined. Without a result
+ * that has given its message an outcome, whose signal has aborted or whose flow was cancelled may return undefined. Without a result
  * type, the returned value is treated like that of a `QueueHandler`.
  */
 export type TypedHandler<T, R = unknown> = (
@@ -35,6 +35,7 @@ interface Decoding<T, R> {
 export function handlerOf<T, R>(handler: TypedHandler<T, R>, decoding: Decoding<T, R>): QueueHandler {
   const { jobs, results, rejectUndecodable } = decoding;
   checkHandler(handler);
+  const encodeBody = (value: unknown) => jobs.encode(value as T, {});
   const handle = async (message: QueueMessage, signal?: AbortSignal): Promise<unknown> => {
     let value: T;
     try {
@@ -45,7 +46,9 @@ export function handlerOf<T, R>(handler: TypedHandler<T, R>, decoding: Decoding<
       await message.retry(reasonOf(error), { undecodable: true });
       throw error; // so that the consumer logs it
     }
+    message.encodeBody = encodeBody;
     const result = await handler(value, message, signal as AbortSignal);
+    if (message.flowRun?.cancellation.isReturned) return undefined; // a cancelled job has no result
     return results === undefined ? result : await storeResult(message, signal, results, result as R);
   };
   // A consumer completes a cancelled job only if its handler cannot have seen the signal, so this one must not seem to.

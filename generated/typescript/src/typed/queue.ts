@@ -6,6 +6,7 @@ import type { CallOptions, Client } from '../exports.js';
 import { resultKeepMs } from '../gen/defaults.js';
 import {
   type ConsumeOptions,
+  type QueueCancelOptions,
   type QueueClient,
   type QueueConsumer,
   type QueueDropDeadOptions,
@@ -189,6 +190,11 @@ export class TypedQueue<T, R = unknown> {
     return this.#recordOf('queue.wait', await this.#queues.wait(this.route, messageId, waitMs, options));
   }
 
+  /** Cancels a job, as the client's `cancel` does. With `graceful`, its flow runs its clean-up first. */
+  cancel(messageId: bigint | string, options: QueueCancelOptions = {}): Promise<void> {
+    return this.#queues.cancel(this.route, messageId, options);
+  }
+
   /** Requeues a dead letter, as the client's `retryDead` does. */
   retryDead(messageId: bigint | string, options: QueueRetryDeadOptions = {}): Promise<void> {
     return this.#queues.retryDead(this.route, messageId, options);
@@ -201,7 +207,8 @@ export class TypedQueue<T, R = unknown> {
 
   /**
    * Sends a signal to a job. Its value is unchecked JSON unless the options have a type. Each signal goes to one wait
-   * with that name, in the order of sending. Without a key, calling again sends a second signal.
+   * with that name, in the order of sending. Without a key, calling again sends a second signal. With `exact`, it
+   * answers only the wait with that very name, and rejects with `queue.wait_ended` once that wait has ended.
    */
   async signal<V>(
     messageId: bigint | string,

@@ -3,10 +3,10 @@
 import { textOf } from '../base/failures.js';
 import { copyOf } from '../core/method.js';
 import { Capability } from '../gen/session.js';
-import { json } from '../typed/codec.js';
 import type { Call } from './flow_calls.js';
 import { Unreplayable } from './flow_errors.js';
 import type { FlowRun } from './flow_run.js';
+import { uncheckedJson } from './flow_values.js';
 import type { QueueMessage } from './message.js';
 
 /** Runs the call `restart`, which always rejects: with `job.suspended` if the job has restarted. */
@@ -30,7 +30,7 @@ async function encodeBody({ encodeBody: typed }: QueueMessage, name: string, val
   try {
     if (typed !== undefined) return await typed(value);
     if (typeof value === 'string' || ArrayBuffer.isView(value)) return copyOf(value as string | Uint8Array, 'body');
-    return await json().encode(value);
+    return await uncheckedJson().encode(value);
   } catch (error) {
     throw new Unreplayable(name, `has a body that cannot be stored: ${textOf(error)}`);
   }

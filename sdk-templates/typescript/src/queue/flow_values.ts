@@ -31,8 +31,13 @@ export type StoredJson<T> = unknown extends T
                     | Extract<T[K], undefined>;
                 };
 
-/** It is shared, because making a codec costs more than a small value does. */
-let uncheckedJson: PayloadCodec<unknown> | undefined;
+let sharedJson: PayloadCodec<unknown> | undefined;
+
+/** Returns the codec of values without a type. It is shared, because making one costs more than a small value does. */
+export function uncheckedJson<T>(): PayloadCodec<T> {
+  sharedJson ??= codecOf(undefined);
+  return sharedJson as PayloadCodec<T>;
+}
 
 /** The codec of one call. */
 export class FlowValues<T> {
@@ -41,8 +46,7 @@ export class FlowValues<T> {
 
   constructor(type: PayloadType<T> | undefined) {
     this.#type = type;
-    uncheckedJson ??= codecOf(undefined);
-    this.#codec = type === undefined ? (uncheckedJson as PayloadCodec<T>) : codecOf(type);
+    this.#codec = type === undefined ? uncheckedJson() : codecOf(type);
   }
 
   async encode(step: string, value: T): Promise<Uint8Array> {
