@@ -95,9 +95,9 @@ test('a rejected call makes a dead letter, whatever the handler does', async (t)
 });
 
 for (const [call, advice, code] of [
-  ['step', 'Valid options: type, attempts, timeoutMs, added', (flow, options) => flow.step('x', () => {}, options)],
-  ['wait', 'Valid options: timeoutMs, type', (flow, options) => flow.wait('x', options)],
-  ['first', 'Valid options: timeoutMs, type', (flow, options) => flow.first(['x'], options)],
+  ['step', 'Valid options: type, attempts, timeoutMs, added, shield', (flow, options) => flow.step('x', () => {}, options)],
+  ['wait', 'Valid options: timeoutMs, until, type', (flow, options) => flow.wait('x', options)],
+  ['first', 'Valid options: timeoutMs, until, type', (flow, options) => flow.first(['x'], options)],
   ['results', 'Valid options: type', (flow, options) => flow.results('x', options)],
   ['sleep', 'This call takes no options', (flow, options) => Reflect.apply(flow.sleep, flow, ['x', 0, options])],
   ['send', 'This call takes no options', (flow, options) => Reflect.apply(flow.send, flow, ['x', () => {}, options])],
