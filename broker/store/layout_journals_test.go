@@ -40,3 +40,35 @@ func writeJournalLayouts(t *testing.T, session *storetest.Session) {
 		Divergence: wire.QueueDivergence{Missing: "second", Called: "other"}, HasDivergence: true,
 	}}}, nil)
 }
+
+// writeLifeLayouts stores the last rows of format 15: a job that has restarted with a reminder of a signal's key, and now
+// cleans up after a graceful cancel, and the record of a job that has cleaned up.
+func writeLifeLayouts(t *testing.T, session *storetest.Session) {
+	const route = "queue://r/a/lives"
+	s := flowScript{t, session}
+	signal := func(id uint64, name string) {
+		s.call(wire.TypeQueueSignal, &wire.QueueSignalRequest{
+			Route: route, MessageID: id, Name: name, Key: "key", HasKey: true, Exact: true, HasExact: true,
+		}, nil)
+	}
+	cancel := func(m wire.QueueDelivery) {
+		s.call(wire.TypeQueueRemove, &wire.QueueRemoveRequest{Route: route, MessageID: m.MessageID, Graceful: true, HasGraceful: true}, nil)
+		s.call(wire.TypeQueueFailStep, &wire.QueueFailStepRequest{
+			Route: route, MessageID: m.MessageID, Token: m.Token, Name: "think", Cancelled: true, HasCancelled: true,
+		}, nil)
+	}
+	s.call(wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: route, Delay: 77, HasDelay: true}, nil)
+	s.call(wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: route, KeepFinished: 99_000, HasKeepFinished: true}, nil)
+	m := s.take(route)
+	cancel(m)
+	s.call(wire.TypeQueueSettle, &wire.QueueSettleRequest{Route: route, Settlements: []wire.QueueSettlement{{
+		MessageID: m.MessageID, Token: m.Token, SentAt: m.SentAt,
+	}}}, nil)
+
+	id := m.MessageID - 1
+	s.call(wire.TypeQueueReschedule, &wire.QueueRescheduleRequest{Route: route, MessageID: id, AdvanceClock: true, HasAdvanceClock: true}, nil)
+	signal(id, "before")
+	s.call(wire.TypeQueueRestart, &wire.QueueRestartRequest{Route: route, MessageID: id, Token: s.take(route).Token, Body: []byte("next")}, nil)
+	signal(id, "after")
+	cancel(s.take(route))
+}

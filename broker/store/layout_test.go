@@ -188,6 +188,7 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	writeValueLayouts(t, w, s)
 	writeResultLayouts(t, w, s)
 	writeJournalLayouts(t, s)
+	writeLifeLayouts(t, s)
 	writeDeletionLayouts(t, w, s) // last, since it leaves a deletion unfinished
 }
 

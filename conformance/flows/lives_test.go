@@ -1,7 +1,10 @@
 package flows
 
 import (
+	"context"
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -208,5 +211,62 @@ func TestWorkerHandsOverAtSIGTERM(t *testing.T) {
 		x.startWorker(t)
 		equal(t, j.end().State, fitz.QueueJobStateCompleted)
 		equal(t, j.callsOf("turn"), turns)
+	})
+}
+
+// Agents that are cancelled at any moment close their boxes, and subscriptions bill every month, although their runs stay
+// through waits, and their workers and the broker are killed.
+func TestLongLivesSurviveKillsAndCancels(t *testing.T) {
+	const agentCount, subscriptionCount, rounds, months = 12, 4, 6, 6
+	seed := chooseSeed()
+	eachSDK(t, func(t *testing.T, s sdk) {
+		t.Log("FITZ_TEST_SEED", seed)
+		x, dice := startSite(t, s, "--limit", "queue_stay_steps_min=2"), rand.New(rand.NewPCG(seed, 0))
+		var agents, subscriptions []*job
+		var bills []*record
+		for range agentCount {
+			loop := slices.Concat([]Op{step("open")}, slices.Repeat([]Op{step("think"), nap("pause")}, rounds), []Op{wait("never")})
+			agents = append(agents, x.start(t, nil, guard(loop...).catch(step("close").shielded()).rethrow()))
+		}
+		for range subscriptionCount {
+			var next []Op
+			for range months {
+				month, body := x.add(succeed, scope(append([]Op{nap("due"), step("charge")}, next...)...))
+				bills, next = append(bills, month), []Op{restart(body)}
+			}
+			subscriptions = append(subscriptions, x.start(t, nil, next...))
+		}
+		kill := x.startWorker(t)
+		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		defer cancel()
+		for i, agent := range agents {
+			thoughts := dice.IntN(rounds + 1)
+			check(t, x.until(ctx, func(int) bool { return agent.callsOf("think") >= min(thoughts, i) }))
+			agent.cancel()
+			switch i {
+			case 2:
+				kill()
+				x.startWorker(t)
+			case 4:
+				check(t, x.broker.Kill())
+				check(t, x.broker.Restart(t.Context()))
+				agent.await(func(fitz.QueueJobRecord) bool { return true }) // the test's client has reconnected
+			}
+		}
+		for _, j := range agents {
+			state := j.await(func(fitz.QueueJobRecord) bool { return false }).State
+			_, cleanUp, closed := strings.Cut(j.effects(), "close")
+			if state != fitz.QueueJobStateCancelled || !closed && j.effects() != "" || strings.Contains(cleanUp, "think") {
+				t.Errorf("an agent is %s after %q", state, j.effects())
+			}
+		}
+		for _, j := range subscriptions {
+			equal(t, j.end().State, fitz.QueueJobStateCompleted)
+		}
+		for _, month := range bills {
+			if charges := month.callsOf("charge"); charges < 1 || charges > 3 { // each kill may repeat one
+				t.Errorf("a month was charged %d times", charges)
+			}
+		}
 	})
 }

@@ -30,10 +30,7 @@ const (
 // Under kills, an unchanged handler completes with the effects of one path, and no saga both ships and refunds. A
 // changed handler has no effect before it stops, and completes likewise after a rollback.
 func TestRandomFlowsSurviveKills(t *testing.T) {
-	start, err := strconv.ParseUint(os.Getenv("FITZ_TEST_SEED"), 10, 64)
-	if err != nil || start == 0 {
-		start = 1 + rand.Uint64N(1<<32)
-	}
+	start := chooseSeed()
 	eachSDK(t, func(t *testing.T, s sdk) {
 		for i := range *seedCount {
 			t.Run(fmt.Sprint("FITZ_TEST_SEED=", start+i), func(t *testing.T) { testSeed(t, s, start+i) })
@@ -41,8 +38,16 @@ func TestRandomFlowsSurviveKills(t *testing.T) {
 	})
 }
 
+// chooseSeed returns FITZ_TEST_SEED, or else a random one.
+func chooseSeed() uint64 {
+	if seed, err := strconv.ParseUint(os.Getenv("FITZ_TEST_SEED"), 10, 64); err == nil && seed != 0 {
+		return seed
+	}
+	return 1 + rand.Uint64N(1<<32)
+}
+
 func testSeed(t *testing.T, s sdk, seed uint64) {
-	x, dice := startSite(t, s), rand.New(rand.NewPCG(seed, 0))
+	x, dice := startSite(t, s, withoutStays...), rand.New(rand.NewPCG(seed, 0))
 	var carriers []*carrier
 	var flows []*randomFlow
 	add := func(count int, timers bool, send func(*author) *randomFlow) {
