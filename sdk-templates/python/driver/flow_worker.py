@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import os
 import select
 import socket
 import sys
@@ -11,15 +12,18 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
+from datetime import UTC, datetime, timedelta
 from queue import SimpleQueue
-from typing import Any, TypeAlias
+from typing import Any, TypeAlias, cast
 
 import fitzwire
-from fitzwire import FinalError, FlowSignal, QueueEntry, QueueParent, StepFailed, sync
+from fitzwire import FinalError, FlowCancelled, FlowSignal, QueueEntry, QueueParent, StepFailed, sync
 
 SELECTOR = "queue://flows/test/*"
 CHILDREN = "queue://flows/test/children"
 CANCEL_CHECK_SECONDS = 0.05
+EPOCH = datetime.fromtimestamp(0, UTC)
+MILLISECOND = timedelta(milliseconds=1)
 
 Op: TypeAlias = dict[str, Any]
 Address: TypeAlias = tuple[str, int]
@@ -30,7 +34,17 @@ def seconds(op: Op, member: str = "timeout_ms") -> float | None:
 
 
 def options_of(op: Op) -> Op:
-    return {"attempts": op.get("attempts"), "timeout": seconds(op), "added": op.get("added")}
+    return {"timeout": seconds(op)} | {name: op.get(name) for name in ("attempts", "added", "shield")}
+
+
+def until(op: Op) -> datetime | None:
+    return EPOCH + op["until_ms"] * MILLISECOND if op.get("until_ms") else None
+
+
+def is_cancelled(error: BaseException) -> bool:
+    if isinstance(error, BaseExceptionGroup):
+        return cast("BaseExceptionGroup[BaseException]", error).subgroup(FlowCancelled) is not None
+    return isinstance(error, FlowCancelled)
 
 
 def ops_after(race: Op, winner: int) -> list[Op]:
@@ -165,14 +179,36 @@ class AsyncRun:
         self.trace += [f"won {number}", *branches[number].result()]
         await self.run(ops_after(op, number))
 
+    async def op_guard(self, op: Op) -> None:
+        try:
+            await self.run(op.get("body", []))
+        except BaseException as error:
+            if not is_cancelled(error):
+                raise
+            self.trace.append("cancelled")
+            await self.run(op.get("catch", []))
+            if op.get("rethrow"):
+                raise
+
+    async def op_restart(self, op: Op) -> None:
+        await self.flow.restart(op["name"])
+
+    async def op_now(self, op: Op) -> None:
+        self.trace.append(f"now={(await self.flow.now() - EPOCH) // MILLISECOND}")
+
     async def op_sleep(self, op: Op) -> None:
-        await self.flow.sleep(op["name"], seconds(op) or 0)
+        if (end := until(op)) is not None:
+            await self.flow.sleep_until(op["name"], end)
+        else:
+            await self.flow.sleep(op["name"], seconds(op) or 0)
 
     async def op_wait(self, op: Op) -> None:
-        self.trace.append(received(op["name"], await self.flow.wait(op["name"], seconds(op), type=str)))
+        signal = await self.flow.wait(op["name"], seconds(op), until=until(op), type=str)
+        self.trace.append(received(op["name"], signal))
 
     async def op_first(self, op: Op) -> None:
-        self.trace.append(received("first", await self.flow.first(op["names"], seconds(op), type=str)))
+        signal = await self.flow.first(op["names"], seconds(op), until=until(op), type=str)
+        self.trace.append(received("first", signal))
 
     async def op_send(self, op: Op) -> None:
         async def function(parent: QueueParent) -> None:
@@ -275,14 +311,36 @@ class BlockingRun:
         self.trace += [f"won {number}", *entries]
         self.run(ops_after(op, number))
 
+    def op_guard(self, op: Op) -> None:
+        try:
+            self.run(op.get("body", []))
+        except BaseException as error:
+            if not is_cancelled(error):
+                raise
+            self.trace.append("cancelled")
+            self.run(op.get("catch", []))
+            if op.get("rethrow"):
+                raise
+
+    def op_restart(self, op: Op) -> None:
+        self.flow.restart(op["name"])
+
+    def op_now(self, op: Op) -> None:
+        self.trace.append(f"now={(self.flow.now() - EPOCH) // MILLISECOND}")
+
     def op_sleep(self, op: Op) -> None:
-        self.flow.sleep(op["name"], seconds(op) or 0)
+        if (end := until(op)) is not None:
+            self.flow.sleep_until(op["name"], end)
+        else:
+            self.flow.sleep(op["name"], seconds(op) or 0)
 
     def op_wait(self, op: Op) -> None:
-        self.trace.append(received(op["name"], self.flow.wait(op["name"], seconds(op), type=str)))
+        signal = self.flow.wait(op["name"], seconds(op), until=until(op), type=str)
+        self.trace.append(received(op["name"], signal))
 
     def op_first(self, op: Op) -> None:
-        self.trace.append(received("first", self.flow.first(op["names"], seconds(op), type=str)))
+        signal = self.flow.first(op["names"], seconds(op), until=until(op), type=str)
+        self.trace.append(received("first", signal))
 
     def op_send(self, op: Op) -> None:
         def function(parent: QueueParent) -> None:
@@ -295,31 +353,46 @@ class BlockingRun:
         self.trace.append(f"{op['name']}={','.join(child.state for child in self.flow.results(op['name']))}")
 
 
-async def start_async(url: str, world: Address) -> object:
+def report_ready() -> None:
+    print("ready", flush=True)
+
+
+async def serve_async(url: str, world: Address) -> None:
     client = await fitzwire.connect(url)
 
     async def handle(job: fitzwire.QueueMessage) -> None:
         program = await ask(world, {"flow": job.body.decode()})
         await AsyncRun(world, client, job, []).run(program.get("ops", []))
 
-    return await client.queue.consume(SELECTOR, handle, concurrency=32, reservation=5)
+    await client.queue.consume(SELECTOR, handle, concurrency=32, reservation=5)
+    asyncio.get_running_loop().call_soon(report_ready)  # once the signals are trapped
+    await client.run_until_signal()
 
 
-def start_blocking(url: str, world: Address) -> object:
+def serve_blocking(url: str, world: Address) -> None:
     client = sync.connect(url)
 
     def handle(job: sync.QueueMessage) -> None:
         program = ask_blocking(world, {"flow": job.body.decode()})
         BlockingRun(world, client, job, []).run(program.get("ops", []))
 
-    return client.queue.consume(SELECTOR, handle, concurrency=32, reservation=5)
+    client.queue.consume(SELECTOR, handle, concurrency=32, reservation=5)
+    report_ready()
+    client.run_until_signal()
+
+
+def exit_at_end_of_input() -> None:
+    sys.stdin.buffer.read()
+    os._exit(0)
 
 
 async def serve(mode: str, url: str, address: str) -> None:
-    """Consumes until the standard input ends."""
+    """Consumes until the standard input ends, or until SIGTERM."""
     host, _, port = address.rpartition(":")
     if mode not in ("flows", "blocking-flows"):
         raise ValueError(f"unknown mode {mode!r}")
-    _consumer = await start_async(url, (host, int(port))) if mode == "flows" else start_blocking(url, (host, int(port)))
-    print("ready", flush=True)
-    await asyncio.to_thread(sys.stdin.buffer.read)
+    threading.Thread(target=exit_at_end_of_input, daemon=True).start()
+    if mode == "flows":
+        await serve_async(url, (host, int(port)))
+    else:
+        serve_blocking(url, (host, int(port)))
