@@ -20,6 +20,7 @@ from fitzwire._base.failures import refused
 from fitzwire._core.session import Session
 from fitzwire._gen.defaults import RETRY_ATTEMPTS
 from fitzwire._gen.queue import QUEUE_AWAIT_STEP, QUEUE_SET_STEP, QUEUE_SETTLE, QUEUE_STEPS, QueueOutcome
+from fitzwire._queue.scope import pipeline
 
 Reject = Callable[[Any, str], None]
 
@@ -27,15 +28,23 @@ Reject = Callable[[Any, str], None]
 @pytest.fixture
 def reject(monkeypatch: pytest.MonkeyPatch) -> Reject:
     """Returns what answers the next request of an operation for a step with 4005, as a full quota does."""
-    exchange, planned = Session.exchange, list[tuple[Any, str]]()
+    exchange, submit, planned = Session.exchange, pipeline.submit, list[tuple[Any, str]]()
 
-    async def rejecting(session: Session, op: Any, request: Any, *args: Any, **options: Any) -> Any:
+    def check(op: Any, request: Any) -> None:
         if (key := (op, getattr(request, "name", ""))) in planned:
             planned.remove(key)
             raise refused(op.name, op.domain, Refusal(4005, "no room"))
+
+    async def exchanging(session: Session, op: Any, request: Any, *args: Any, **options: Any) -> Any:
+        check(op, request)
         return await exchange(session, op, request, *args, **options)
 
-    monkeypatch.setattr(Session, "exchange", rejecting)
+    async def submitting(session: Session, request: Any) -> Any:
+        check(QUEUE_SET_STEP, request)
+        return await submit(session, request)
+
+    monkeypatch.setattr(Session, "exchange", exchanging)
+    monkeypatch.setattr(pipeline, "submit", submitting)
     return lambda op, name: planned.append((op, name))
 
 

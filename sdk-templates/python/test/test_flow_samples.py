@@ -20,6 +20,7 @@ from fitzwire.testing import sync as blocking_kit
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "examples"))
 
+import flow_lives_test
 import flow_samples as samples
 import flow_test
 import guide_flow
@@ -162,6 +163,12 @@ def test_the_examples_of_tests_pass(binary: Path) -> None:
         flow_test.test_a_trial_ends_with_a_plan_or_is_closed(broker)
         flow_test.test_a_waiting_trial_survives_the_deploy(broker)
         flow_test.test_a_failed_shipment_is_cancelled_and_refunded(broker)
+
+
+@pytest.mark.parametrize("name", [name for name in vars(flow_lives_test) if name.startswith("test_")])
+def test_the_examples_of_long_lives_pass(binary: Path, name: str) -> None:
+    with BrokerProcess(binary=binary) as broker:
+        getattr(flow_lives_test, name)(broker)
 
 
 @pytest.mark.asyncio

@@ -258,3 +258,41 @@ async def test_a_route_that_cannot_be_encoded_does_not_break_the_export_of_metri
     take_spans()
     recorded: Any = METRICS.get_metrics_data()
     assert f'"{jobs}?"' in recorded.to_json()
+
+
+@pytest.mark.asyncio
+async def test_each_try_of_a_step_has_a_span_under_its_run(broker: dict[str, str]) -> None:
+    jobs, errors = route("queue"), [LookupError("not yet")]
+
+    def mail() -> None:
+        trace.get_tracer("test").start_span("smtp").end()
+        if errors:
+            raise errors.pop()
+
+    async def work(message: fitzwire.QueueMessage) -> None:
+        async with message.flow() as flow:
+            await flow.step("mail", mail)
+            await flow.sleep("pause", 0.05)
+
+    take_spans()
+    async with fitzwire.connect(broker["tcp"], hooks=[fitzwire.otel.Hooks()], random=lambda: 0) as client:
+        async with client.queue.consume(jobs, work):
+            await client.queue.wait(jobs, id := await client.queue.send(jobs, "", keep_finished=60), 30)
+    spans = take_spans()
+    run = next(one for one in spans if one.name == f"fitz.queue.process {jobs}")
+    failed, passed = (one for one in spans if one.name == "fitz.step")
+    assert failed.parent.span_id == passed.parent.span_id == run.context.span_id
+    assert passed.kind is trace.SpanKind.INTERNAL
+    assert [one.parent.span_id for one in spans if one.name == "smtp"] == [
+        failed.context.span_id,
+        passed.context.span_id,
+    ]
+    assert failed.attributes["error.type"] == "LookupError"
+    assert dict(passed.attributes) == {
+        "messaging.system": "fitz",
+        "messaging.operation.name": "step",
+        "messaging.destination.name": jobs,
+        "messaging.message.id": str(id),
+        "messaging.fitz.step.name": "mail",
+        "messaging.fitz.step.try": 2,
+    }

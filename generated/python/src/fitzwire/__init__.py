@@ -5,7 +5,7 @@
 from ._base.clock import Clock, Seconds
 from ._base.error import FitzError, LeaseLost, SubscriptionLost
 from ._base.opening import Opening
-from ._base.telemetry import FitzEvent, Hooks, OperationInfo, ProcessInfo
+from ._base.telemetry import FitzEvent, Hooks, OperationInfo, ProcessInfo, StepInfo
 from ._client import Client, ClientStats, connect
 from ._commit.client import Commit
 from ._core.address import Address
@@ -63,7 +63,7 @@ from ._queue.consumer import QueueConsumer, QueueHandler
 from ._queue.message import QueueMessage
 from ._queue.outbox import Outbox, OutboxCounts
 from ._queue.outbox_words import OutboxFull, OutboxInDoubt
-from ._queue.scope.errors import FinalError, StepFailed
+from ._queue.scope.errors import FinalError, FlowCancelled, StepFailed
 from ._queue.scope.flow import Flow
 from ._queue.scope.values import FlowSignal
 from ._rpc.client import RpcClient
@@ -95,6 +95,7 @@ __all__ = [
     "FitzError",
     "FitzEvent",
     "Flow",
+    "FlowCancelled",
     "FlowSignal",
     "Fresh",
     "HeldKey",
@@ -156,6 +157,7 @@ __all__ = [
     "Stale",
     "StaleReason",
     "StepFailed",
+    "StepInfo",
     "StreamClient",
     "StreamEntry",
     "StreamInfo",

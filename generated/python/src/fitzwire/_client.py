@@ -206,6 +206,9 @@ class Client(GeneratedDomains):
         A second signal closes the client at once, and a third kills the process. If a consumer stops with an error, or
         the client is closed, it drains the rest and raises that error. Call it in the main thread. It restores the
         signal handlers. On Windows, Ctrl-Break is such a signal too.
+
+        After the signal, a flow finishes its running steps and begins no other. Its job is then released without using
+        an attempt, and another worker continues it.
         """
         shutdown = SignalDrain(self._engine)
         with trapping(shutdown.request):

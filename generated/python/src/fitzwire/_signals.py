@@ -43,6 +43,7 @@ class SignalDrain:
         if self._requested.done():
             self._engine.close()
         else:
+            self._engine.state(Consumers).stopping = True
             self._requested.set_result(None)
 
     def _report_delay(self) -> None:

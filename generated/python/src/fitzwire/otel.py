@@ -45,7 +45,8 @@ _EVENT_COUNTERS: Final = {
 class Hooks(fitzwire.Hooks):
     """Records a span and a duration for each operation and handler, and counts messages and background events.
 
-    Polls and renewals get neither a span nor a duration. A subclass that overrides a hook must call the inherited one.
+    Each try of a flow's step gets the span `fitz.step`. Polls and renewals get neither a span nor a duration. To add
+    hooks of your own, pass both in a list. A subclass that overrides a hook must call the inherited one.
 
     omit_route_in_span_names: Names a span `fitz.queue.send` instead of `fitz.queue.send queue://acme/jobs/mail`. The
     route stays an attribute of the span, but is left out of metrics too. The default is False.
@@ -104,6 +105,25 @@ class Hooks(fitzwire.Hooks):
 
         return end_handler
 
+    def step(self, step: fitzwire.StepInfo) -> Callable[[BaseException | None], None]:
+        attributes: dict[str, str | int] = {
+            Attribute.SYSTEM.value: SYSTEM,
+            Attribute.OPERATION.value: "step",
+            Attribute.DESTINATION.value: step.route,
+            Attribute.MESSAGE_ID.value: str(step.message_id),
+            Attribute.STEP_NAME.value: step.step,
+            Attribute.STEP_TRY.value: step.try_,
+        }
+        span = self._tracer.start_span(f"{SYSTEM}.step", kind=trace.SpanKind.INTERNAL, attributes=attributes)
+        context.attach(trace.set_span_in_context(span))  # until the try's task ends
+
+        def end_try(error: BaseException | None) -> None:
+            if error is not None:
+                span.record_exception(error)
+            _end_span(span, error)
+
+        return end_try
+
     def event(self, event: fitzwire.FitzEvent) -> None:
         metric = _EVENT_COUNTERS.get(event.name)
         if metric is None or (metric is Metric.RECONNECTS and event.count == 1):  # the first session
@@ -157,14 +177,17 @@ class Hooks(fitzwire.Hooks):
         began = time.perf_counter()
 
         def end(error: BaseException | None) -> None:
-            failure = _failure(error)
-            if failure:
-                span.set_attributes(failure)
-                span.set_status(trace.StatusCode.ERROR)
-            span.end()
+            _end_span(span, error)
             self._histograms[histogram].record(time.perf_counter() - began, self._metric_attributes(info, error))
 
         return span, end
+
+
+def _end_span(span: trace.Span, error: BaseException | None) -> None:
+    if error is not None:
+        span.set_attributes(_failure(error))
+        span.set_status(trace.StatusCode.ERROR)
+    span.end()
 
 
 def _links_to(*messages: Mapping[str, str]) -> list[trace.Link]:

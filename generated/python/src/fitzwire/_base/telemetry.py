@@ -54,6 +54,20 @@ class ProcessInfo:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class StepInfo:
+    """A try of a step's function that is about to run."""
+
+    route: str
+    """The job's queue."""
+    message_id: int
+    """The ID of the job."""
+    step: str
+    """The step's name, such as `mail#2` for the second use of `mail`."""
+    try_: int
+    """The number of the try in this run, from 1."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class FitzEvent:
     """Something that happened without being the result of a call."""
 
@@ -68,6 +82,8 @@ class Hooks:
     """Methods that are called for what a client does. Override those that you need.
 
     What they raise changes no result, and goes to the exception handler of the event loop.
+
+    A client takes one, or a list. Those of a list are called in its order, and what they return in the reverse order.
     """
 
     def begin(self, operation: OperationInfo) -> Callable[[BaseException | None], None] | None:
@@ -91,11 +107,17 @@ class Hooks:
     def process(self, process: ProcessInfo) -> Callable[[BaseException | None], None] | None:
         """Called before each handler of a job or a call, in the handler's task and after `extract`.
 
-        What it returns is called when the handler ends, with its error.
+        What it returns is called when the handler ends, with its error, and after a job's failure has been logged.
+        """
+
+    def step(self, step: StepInfo) -> Callable[[BaseException | None], None] | None:
+        """Called before each try of a step's function, which sees the context variables set here.
+
+        What it returns is called when the try ends, with its error. A step whose result is stored calls neither.
         """
 
 
-def overridden(hooks: Hooks | None, name: str) -> Any:
+def overridden(hooks: Hooks, name: str) -> Any:
     """Returns a hook if the program has one of that name, else None."""
     hook = getattr(hooks, name, None)
     return hook if callable(hook) and getattr(hook, "__func__", None) is not getattr(Hooks, name) else None

@@ -30,7 +30,7 @@ from .._base.failures import (
 )
 from .._base.logging import EXPIRED, log, log_event
 from .._base.operation import Backoff, Named, Operation
-from .._base.telemetry import FitzEvent, OperationInfo, ProcessInfo, overridden
+from .._base.telemetry import FitzEvent, OperationInfo, ProcessInfo
 from .._gen.bounds import RECORD_VALUE_MAX
 from .._gen.defaults import (
     GAP_BACKOFF,
@@ -46,6 +46,7 @@ from .._gen.names import ConnState, OperationName
 from .._gen.session import Goaway
 from .address import Target, resolve_addresses
 from .dial import Outcome, Place, Race
+from .hooks import HookChain, call_hook
 from .options import DefaultLimit, Options, default_owner, seconds_of
 from .outage import Outage
 from .pipe import check_pipes
@@ -125,10 +126,9 @@ class Engine:
         """Ends the delay before the next attempt to reconnect."""
         self.progress: Bell = Bell()
         """Rings when a request was answered or a queue handler has returned."""
-        self.inject: Callable[[dict[str, str]], None] | None = overridden(options.hooks, "inject")
-        self._extract_hook = overridden(options.hooks, "extract")
-        self._process_hook = overridden(options.hooks, "process")
-        self.hooks_handlers: bool = self._extract_hook is not None or self._process_hook is not None
+        self.hooks: HookChain = HookChain(options.hooks)
+        self.inject: Callable[[dict[str, str]], None] | None = self.hooks.inject if self.hooks.has_inject else None
+        self.hooks_handlers: bool = self.hooks.has_handler
         """Whether a handler needs `begin_handler`."""
         self.window: Window = Window(self, barrier)
         self.status: ConnStatus = ConnStatus(state="connecting")
@@ -529,23 +529,23 @@ class Engine:
         messages the operation sends.
         """
         name = cast(OperationName, op.name)
-        hooks, info, done = self.options.hooks, None, None
-        if hooks is not None:
+        info, done = None, None
+        if self.hooks.has_begin:
             info = OperationInfo(
                 name=name, domain=op.domain, route=route, server=self.server, background=BACKGROUND.get(), messages=sent
             )
-            done = call_hook(hooks.begin, info)
+            done = self.hooks.begin_operation(info)
         try:
             yield info
         except BaseException as error:
             shown = named(name, route, error) if own and isinstance(error, FitzError) else error
             if done is not None:
-                call_hook(done, None if isinstance(error, GeneratorExit) else shown)
+                done(None if isinstance(error, GeneratorExit) else shown)
             if shown is error:
                 raise
             raise shown from error.__cause__
         if done is not None:
-            call_hook(done, None)
+            done(None)
 
     def begin_handler(
         self, name: OperationName, route: str, headers: Mapping[str, str], message_id: int = 0, attempt: int = 0
@@ -554,17 +554,9 @@ class Engine:
         info = ProcessInfo(
             name=name, route=route, headers=headers, message_id=message_id, attempt=attempt, server=self.server
         )
-        hooks = (self._extract_hook, headers), (self._process_hook, info)
-        endings = [call_hook(hook, argument) for hook, argument in hooks if hook is not None]
+        return self.hooks.begin_handler(headers, info)
 
-        def end(error: BaseException | None) -> None:
-            for ending in reversed(endings):
-                if ending is not None:
-                    call_hook(ending, error)
-
-        return end
-
-    def event(self, event: FitzEvent, turns: int = AHEAD, detail: str = "") -> None:
+    def event(self, event: FitzEvent, turns: int = AHEAD, detail: str | None = "") -> None:
         """Logs what has happened and calls the hook for it, so many turns of the event loop after what caused it.
 
         The detail is for the log only. An exception of either goes to the exception handler of the loop.
@@ -578,9 +570,14 @@ class Engine:
         """Is `event` without the delay, for what may precede the program's exit. A detail of None skips the log."""
         loop = asyncio.get_running_loop()
         if detail is not None:
-            loop.call_soon(log_event, event, detail, overridden(self.options.hooks, "event") is not None, message)
-        if self.options.hooks is not None:
-            loop.call_soon(self.options.hooks.event, event)
+            loop.call_soon(log_event, event, detail, bool(self.hooks.events), message)
+        for hook in self.hooks.events:
+            loop.call_soon(hook, event)
+
+    def log_now(self, event: FitzEvent, detail: str) -> None:
+        """Is `event`, but logs before it returns."""
+        call_hook(lambda one: log_event(one, detail, bool(self.hooks.events)), event)
+        self.event(event, detail=None)
 
     def spawn(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         """Does something in the background, at most until the client is closed. Nobody needs to look at its error."""
@@ -635,16 +632,6 @@ class Engine:
             task.cancel()
         if self._tasks:
             await asyncio.wait(list(self._tasks))
-
-
-def call_hook(hook: Callable[[A], T], argument: A) -> T | None:
-    """Calls a hook. An exception of it changes no result: it goes to the exception handler of the event loop."""
-    try:
-        return hook(argument)
-    except Exception as error:
-        loop = asyncio.get_running_loop()
-        loop.call_soon(loop.call_exception_handler, {"message": "a hook has failed", "exception": error})
-        return None
 
 
 def follow(

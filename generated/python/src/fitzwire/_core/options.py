@@ -59,7 +59,7 @@ class GivenOptions(TypedDict, total=False):
     wait_for_broker: bool | None
     ssl: ssl.SSLContext | Callable[[], ssl.SSLContext] | None
     server_name: str | None
-    hooks: Hooks | None
+    hooks: Hooks | Sequence[Hooks] | None
     connect_timeout: Seconds | timedelta | None
     request_timeout: Seconds | timedelta | None
     close_timeout: Seconds | timedelta | None
@@ -104,7 +104,8 @@ class Options:
     """
     server_name: str | None = None
     """Name that the certificate of the broker must have, instead of the host of the address."""
-    hooks: Hooks | None = None
+    hooks: Hooks | Sequence[Hooks] | None = None
+    """What is called for the client's work. Those of a list are called in its order, and end in the reverse order."""
 
     connect_timeout: Seconds | timedelta = CONNECT_TIMEOUT
     """For one attempt to connect."""

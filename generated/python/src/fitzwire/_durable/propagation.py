@@ -9,7 +9,8 @@ from dataclasses import replace
 from typing import Any, TypeVar
 
 from .._base.error import FitzError
-from .._core.engine import Engine, call_hook
+from .._core.engine import Engine
+from .._core.hooks import call_hook
 from .._core.method import encode_pairs
 from .._gen.bounds import ATTACHMENT_LIST_BYTES, STREAM_HEADERS_BYTES_MAX, STREAM_HEADERS_MAX
 from .._gen.commit import CommitApplyRequest, CommitHeader, CommitPart, CommitPartAppend, CommitPartSend

@@ -55,6 +55,10 @@ class Queue(QueueBase[Client, T, R]):
         """Returns a job's record when the job has finished, or in its present state when the wait is over."""
         return self._job(self._client.queue.wait(self.route, message_id, wait))
 
+    def cancel(self, message_id: int | str, *, force: bool | None = False, free_slot: bool | None = False, graceful: bool | None = False) -> None:
+        """Cancels a job, as `fitzwire.QueueClient.cancel` does. With `graceful`, its flow cleans up first."""
+        self._client.queue.cancel(self.route, message_id, force=force, free_slot=free_slot, graceful=graceful)
+
     def retry_dead(self, message_id: int | str) -> None:
         """Requeues a dead letter, as `fitzwire.QueueClient.retry_dead` does."""
         self._client.queue.retry_dead(self.route, message_id)
@@ -68,13 +72,15 @@ class Queue(QueueBase[Client, T, R]):
         body = encode_step(value, kind, self.route, name)
         return self._client.queue.set_step(self.route, message_id, name, body)
 
-    def signal(self, message_id: int | str, name: str, value: S, type: Kind[S] | None = None, *, key: str | None = "") -> fitzwire.QueueSignalReceipt:
+    def signal(self, message_id: int | str, name: str, value: S, type: Kind[S] | None = None, *, key: str | None = "", exact: bool | None = False) -> fitzwire.QueueSignalReceipt:
         """Sends a signal for a job's next `Flow.wait` with that name. With a key, calling again is a duplicate.
 
         The value is encoded with the type or codec. By default it is plain JSON, or is encoded as its own class.
+
+        With `exact`, it answers only the wait with this very name, and raises `queue.wait_ended` if that has ended.
         """
         body = encode_signal(value, type, self.route)
-        return self._client.queue.signal(self.route, message_id, name, body, key=key)
+        return self._client.queue.signal(self.route, message_id, name, body, key=key, exact=exact)
 
     def results(self, message: QueueMessage, name: str) -> Items[StepJob[R]]:
         """Yields the jobs of a message's step, with their results decoded. Call it on the children's handle."""

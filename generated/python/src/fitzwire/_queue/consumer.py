@@ -174,6 +174,12 @@ class Consumer:
             job.recall(ids)
         self.release_unstarted(ids)
 
+    def recall_gracefully(self, ids: set[int]) -> None:
+        """Cancels the running steps of jobs with a graceful cancel, and releases those in the buffer (Q-254)."""
+        for job in self._running:
+            job.recall_gracefully(ids)
+        self.release_unstarted(ids)
+
     def release_unstarted(self, ids: set[int]) -> None:
         """Releases those of the jobs that are still in the buffer."""
         self._buffer = deque(entry for entry in self._buffer if not self._release_recalled(entry[1], ids))
@@ -348,6 +354,10 @@ class Consumer:
 
     # The end.
 
+    @property
+    def is_stopping(self) -> bool:
+        return self.engine.state(Consumers).stopping
+
     def drain(self, reason: FitzError | None = None) -> asyncio.Future[None]:
         """Takes nothing more. Returns what is done when the handlers have returned and their outcomes are answered."""
         self.engine.check_process()
@@ -355,6 +365,8 @@ class Consumer:
             self._serving, self._reason = False, reason
             self.stopped.set_result(None)
             self._restart_taker()
+            for job in self._running:
+                job.end_stay()
             self.outcomes.hurry()
             self._release_buffer()
             self._progressed()
@@ -413,6 +425,8 @@ class Consumers(Service):
         """Until their last handler has returned and its outcome is answered."""
         self.failure: asyncio.Future[FitzError] = asyncio.get_running_loop().create_future()
         """The error of the first consumer that has stopped on its own."""
+        self.stopping: bool = False
+        """Whether `run_until_signal` has got its signal, so that flows are handed over between steps (Q-257)."""
 
     def opened(self, session: Session, restarted: bool) -> None:
         for consumer in list(self.running):
@@ -424,6 +438,8 @@ class Consumers(Service):
         for consumer in self.running:
             if recall.paused:
                 consumer.release_unstarted(ids)
+            elif recall.graceful:
+                consumer.recall_gracefully(ids)
             else:
                 consumer.recall(ids)
 

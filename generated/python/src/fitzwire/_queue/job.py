@@ -10,7 +10,7 @@ from contextvars import Context
 from inspect import isawaitable
 from math import inf
 from types import CoroutineType
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING, Final, cast
 
 from .._base.awaiting import not_async
 from .._base.background import in_background
@@ -20,9 +20,12 @@ from .._base.failures import failure, invalid, naming
 from .._base.logging import describe
 from .._base.telemetry import FitzEvent
 from .._commit.client import COMMIT, Draft
+from .._core.hooks import Ending
+from .._core.method import SECOND_MS
 from .._core.session import Session
 from .._core.window import Data
 from .._durable.own_key import OWN_JOB
+from .._gen.bounds import QUEUE_FLOW_WAIT_MS_MAX
 from .._gen.commit import CommitFence
 from .._gen.defaults import QUEUE_KEEP_AFTER, QUEUE_STEP_PAUSE, QUEUE_TIMEOUT_GRACE
 from .._gen.names import EventName
@@ -36,6 +39,9 @@ from .uploads import Uploads
 
 if TYPE_CHECKING:
     from .consumer import Consumer
+
+STAY_MAX: Final = QUEUE_FLOW_WAIT_MS_MAX / SECOND_MS
+"""Keeps the stay of a client without timeouts within the limit of its field."""
 
 
 class Job:
@@ -58,6 +64,7 @@ class Job:
     _chose = False  # the handler has given the message an outcome
     _suspended = False  # a wait has ended the delivery, so the end of the handler is not reported
     _interruption_handled = False  # the interruption of a step has been reported, and the job snoozed
+    _hook_end: tuple[Ending, BaseException | None] | None = None  # called once the handler's failure is logged
 
     def __init__(self, consumer: Consumer, message: Reserved, now: Seconds, context: Context) -> None:
         self.start: Seconds = now
@@ -97,21 +104,30 @@ class Job:
                 consumer.fail(mistake := not_async(consumer.handler))
                 consumer.close()
                 raise mistake
-            returned = cast(object, await running)
+            try:
+                returned = cast(object, await running)
+            except BaseException as error:
+                if not self._message.is_cancelled_by(error):
+                    raise
+                returned = None
             if self._message.scope is not None:
                 await self._message.scope.requests.join_waits()
                 self._message.scope.journal.check_end()
             if returned is not None:
                 self._keep_returned(message, returned)
         except BaseException as error:
-            if done is not None and self._suspended:
+            if done is not None and (self._suspended or (self._message.handed_over and not self._timed_out)):
                 done(None)
             elif done is not None:
-                done(self._timeout_error(error) if self._timed_out and not self._chose else error)
+                self._hook_end = done, self._timeout_error(error) if self._timed_out and not self._chose else error
             raise
         self._returned = True
-        if done is not None:
-            done(self._timeout_error(None) if self._timed_out and not (self._chose or self.trusted) else None)
+        if done is not None and self._timed_out and not (self._chose or self.trusted):
+            self._hook_end = done, self._timeout_error(None)
+        elif done is not None and self._message.interruption is not None:
+            self._hook_end = done, None
+        elif done is not None:
+            done(None)
         if self._message.large_result is not None:  # here, so that renewals cover it
             await self._upload_after_return()
 
@@ -181,6 +197,11 @@ class Job:
         return self._suspended
 
     @property
+    def is_stopping(self) -> bool:
+        """Whether the process was asked to stop, so that another worker is to continue the job's flow."""
+        return self._consumer.is_stopping
+
+    @property
     def active(self) -> bool:
         """Whether the handler runs, and neither the SDK nor the program's exit has cancelled it."""
         return not (self._cancelled or self._task.done() or self._consumer.engine.interrupted)
@@ -223,6 +244,14 @@ class Job:
             self.renewal.stop()
             self.cancel()
 
+    def recall_gracefully(self, ids: set[int]) -> None:
+        """Cancels the running steps of its flow if the job is among those with a graceful cancel (Q-254).
+
+        A handler that awaits its first KEEP must still start, because a recall follows every KEEP of such a job.
+        """
+        if self._message.delivery.message_id in ids and self._message.scope is not None:
+            self._message.scope.cancellation.request()
+
     def renew(self) -> None:
         """Renews the reservation ahead of time."""
         self._check_stall()
@@ -251,6 +280,23 @@ class Job:
         """When `tick` has something to do."""
         keep = self._first_keep if self._renewal is None else self._renewal.due
         return keep if keep < self._limit else self._limit
+
+    @property
+    def stay(self) -> Seconds:
+        """How long the run may stay in this worker through a wait (Q-258)."""
+        engine = self._consumer.engine
+        if self._consumer.stopped.done():
+            return 0
+        return max(min(engine.request_timeout, self._limit - engine.clock.now(), STAY_MAX), 0) / 2
+
+    def end_stay(self) -> None:
+        if self._message.scope is not None:
+            self._message.scope.requests.stays.end()
+
+    def restart_timeout(self) -> None:
+        """Gives the handler its whole timeout again, because a stay counts as a new delivery."""
+        if not self._cancelled:
+            self._limit = self._consumer.engine.clock.now() + (self._consumer.options.timeout or inf)
 
     def tick(self) -> None:
         self._check_stall()
@@ -370,12 +416,15 @@ class Job:
                     settlement.divergence = divergence
                     self._deliver(settlement)
                 return
-            self.report_failure(message.interruption.__cause__ or message.interruption)
+            if not message.handed_over:
+                self.report_failure(message.interruption.__cause__ or message.interruption)
             if message.outcome is not None:
                 return
             if self._timed_out:  # without an attempt, a handler could time out forever
                 self._report_timeout(None)
                 self._deliver(message.settlement(QueueOutcome.RETRY, self._retry_reason))
+            elif message.handed_over:
+                self._deliver(message.settlement(QueueOutcome.RELEASE))
             else:
                 self._deliver(message.settlement(QueueOutcome.SNOOZE, delay=delay_ms(QUEUE_STEP_PAUSE)))
 
@@ -408,6 +457,9 @@ class Job:
                 self._fail(error)
         else:
             self._succeed(confirmed=self.trusted or not self._cancelled)
+        if self._hook_end is not None:
+            task.get_context().run(*self._hook_end)
+            self._hook_end = None
         self._consumer.finished(self)
 
     def _succeed(self, confirmed: bool) -> None:
@@ -515,8 +567,10 @@ class Job:
         self._consumer.reporter.report(event, self._message.detail)
 
     def _report(self, error: BaseException) -> None:
+        """Logs a failure in the handler's context, so that the line has its request ID and its span (Q-260)."""
         event = FitzEvent(name="fitz.queue.handler_failed", route=self._message.route, error=error)
-        self._consumer.engine.event(event, detail=self._message.detail)
+        # A copy, because the handler's own context may be the present one, which cannot be entered twice.
+        self._task.get_context().copy().run(self._consumer.engine.log_now, event, self._message.detail)
 
     def _deliver(
         self, settlement: QueueSettlement, answered: asyncio.Future[None] | None = None, unconfirmed: bool = False

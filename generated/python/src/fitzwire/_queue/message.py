@@ -8,7 +8,7 @@ from collections.abc import AsyncGenerator, Callable, Generator, Iterable, Mappi
 from contextlib import AbstractAsyncContextManager, aclosing, contextmanager
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from .._base.clock import Seconds
 from .._base.codec import fit_text
@@ -34,6 +34,7 @@ from .._gen.queue_methods import QueueMethods, QueueStepJob
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import NO_PAYLOADS, Payloads, fetch_body
 from .._transfer.values import is_failed_fetch, is_large, send_value
+from .._values.codec import Payload
 from .diagnosis import Diagnosis
 from .large_result import LargeResult
 from .scope.flow import Flow, FlowBlock
@@ -84,10 +85,14 @@ class Reserved:
     """Why the handler can no longer choose the outcome, which is a snooze after an interrupted step (Q-155)."""
     rejected: bool = False
     """Whether the interruption is a call that the scope has rejected. The outcome is then `reject` (Q-176)."""
+    handed_over: bool = False
+    """Whether the interruption is a stopping worker's hand-over. The outcome is then `release` (Q-257)."""
     divergence: tuple[wire.QueueDivergence, str | None] | None = None
     """Set if the interruption is a run that differs from its journal, with the error of its code, if any (Q-233)."""
     diagnosis: Diagnosis | None = None
     """What its retry or rejection carries."""
+    codec: Payload[Any] | None = None
+    """The codec of the typed handle that consumes it, which encodes the body of a restart."""
 
     @property
     def detail(self) -> str:
@@ -159,6 +164,10 @@ class Reserved:
             if isinstance(one, BaseExceptionGroup):
                 pending.extend(cast("BaseExceptionGroup[BaseException]", one).exceptions)
         return False
+
+    def is_cancelled_by(self, error: BaseException) -> bool:
+        """Whether a handler's error is the graceful cancel of its flow, which counts as a return (Q-253)."""
+        return self.scope is not None and self.scope.is_cancelled_by(error)
 
     def holds_key(self, engine: Engine, route: str, unique: str) -> bool:
         """Whether it has no outcome yet, and a client's send with a unique key would be a duplicate of it."""
@@ -477,6 +486,9 @@ class QueueMessage:
         A suspension leaves the block as `asyncio.CancelledError`. An outage or a full queue leaves it as its error, and
         the job is redelivered in 5 s (queue_step_pause) without using an attempt, whatever the handler then does.
 
+        After the signal of `Client.run_until_signal`, no further step begins. The block is left as at a suspension once
+        the running steps have stored their values, and another worker continues the job.
+
         It fails with `config.invalid` for a message from `receive`.
         """
         return FlowBlock(lambda: open_scope(self, blocking=False))
@@ -517,6 +529,10 @@ def trust_return(message: QueueMessage) -> None:
     job, scope = message._job, message._reserved.scope  # pyright: ignore[reportPrivateUsage]
     if job is not None and (scope is None or scope.life.cause is None):  # or its flow has stopped halfway
         job.trusted = True
+
+
+def reserved_of(message: QueueMessage) -> Reserved:
+    return message._reserved  # pyright: ignore[reportPrivateUsage]
 
 
 def reservations(messages: Iterable[QueueMessage]) -> list[Reserved]:

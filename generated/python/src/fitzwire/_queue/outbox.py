@@ -11,7 +11,8 @@ from datetime import timedelta
 from .._base.clock import Seconds
 from .._base.error import FitzError, changed
 from .._base.failures import failure, invalid, naming
-from .._core.engine import Engine, call_hook
+from .._core.engine import Engine
+from .._core.hooks import call_hook
 from .._core.options import check_number, seconds_of
 from .._core.session import check
 from .._core.window import Data

@@ -16,7 +16,8 @@ from .._base.clock import TICK, Scope, Seconds, first
 from .._base.codec import encode_record
 from .._base.error import FitzError, changed
 from .._base.failures import failure, invalid, violation
-from .._core.engine import Engine, call_hook
+from .._core.engine import Engine
+from .._core.hooks import call_hook
 from .._core.options import size_of
 from .._core.session import Session, check, encode
 from .._core.window import Data, bytes_of

@@ -15,7 +15,7 @@ import fitzwire
 from .._base.inherited import listing_inherited
 from .._gen import blocking_handles as generated
 from .._queue.diagnosis import diagnose
-from .._queue.message import explain, open_scope, trust_return
+from .._queue.message import Reserved, explain, open_scope, reserved_of, trust_return
 from .._transfer.attachment import Attachment
 from ._flow import Flow, FlowBlock
 from ._handlers import Cancellation, check_handler, handle
@@ -70,6 +70,10 @@ the message is retried with backoff. It occupies one `concurrency` slot until it
 """
 
 
+def reserved_behind(message: QueueMessage) -> Reserved:
+    return reserved_of(message._inner)  # pyright: ignore[reportPrivateUsage]
+
+
 def explain_error(message: QueueMessage, error: BaseException) -> None:
     """Lets the retry or rejection that follows carry an error's causes and stack trace."""
     explain(message._inner, diagnose(error))  # pyright: ignore[reportPrivateUsage]
@@ -87,10 +91,18 @@ def threaded(handler: QueueHandler) -> fitzwire.QueueHandler:
     """Checks a blocking handler, and returns an async one that runs it in a thread."""
     check_handler(handler)
 
+    def call(message: QueueMessage) -> object:
+        try:
+            return handler(message)
+        except BaseException as error:
+            if not reserved_behind(message).is_cancelled_by(error):
+                raise
+            return None
+
     async def deliver(inner: fitzwire.QueueMessage) -> object:
         message = QueueMessage(inner)
         cancelled = cast(Cancellation, message.cancelled)
-        returned = await handle(lambda: handler(message), cancelled)
+        returned = await handle(lambda: call(message), cancelled)
         if not cancelled.seen:
             trust_return(inner)
         return returned

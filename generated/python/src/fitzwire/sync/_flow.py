@@ -9,9 +9,9 @@ import queue
 import threading
 from collections.abc import Awaitable, Callable, Iterable
 from contextvars import ContextVar
-from datetime import timedelta
+from datetime import datetime, timedelta
 from functools import partial
-from typing import Any, Final, TypeAlias, TypeVar, overload
+from typing import Any, Final, NoReturn, TypeAlias, TypeVar, overload
 
 from .._base.clock import Seconds
 from .._base.error import FitzError
@@ -21,7 +21,7 @@ from .._gen import blocking_flow_signatures as generated
 from .._gen.queue_methods import QueueParent
 from .._gen.step_options import StepOptions
 from .._queue.scope.closures import Closure
-from .._queue.scope.errors import Exited
+from .._queue.scope.errors import Exited, FlowCancelled
 from .._queue.scope.run import Run
 from .._queue.scope.values import FlowSignal, StepJob
 from .._values.codec import Kind
@@ -41,15 +41,18 @@ class FlowEnded(BaseException):
     """Unwinds the block of a flow that has ended. `except Exception` does not catch it."""
 
 
-async def unless_ended(call: Callable[[], Awaitable[T]]) -> T | FlowEnded:
+async def unless_ended(call: Callable[[], Awaitable[T]]) -> T | FlowEnded | FlowCancelled:
+    """Returns the errors that are no `Exception`, so that they reach the calling thread as they are."""
     try:
         return await call()
     except asyncio.CancelledError:
         return FlowEnded()
+    except FlowCancelled as cancelled:
+        return cancelled
 
 
-def unwrap(result: T | FlowEnded) -> T:
-    if isinstance(result, FlowEnded):
+def unwrap(result: T | FlowEnded | FlowCancelled) -> T:
+    if isinstance(result, FlowEnded | FlowCancelled):
         raise result
     return result
 
@@ -82,6 +85,9 @@ class Flow(generated.Flow, Handle[Run]):
     A suspension, an outage or a full queue raises a `BaseException`, which the block must let pass. Other threads may
     make calls with names that nothing else uses. A race of such threads can have another winner in a later run, so race
     inside one step.
+
+    A graceful cancel sets `cancelled` in the running steps, and raises `fitzwire.FlowCancelled` in their threads. Later
+    calls run as usual, so cancel the items that a pool has not begun, as `Executor.map` does.
     """
 
     def __init__(self, inner: Run, cancelled: threading.Event) -> None:
@@ -91,7 +97,7 @@ class Flow(generated.Flow, Handle[Run]):
 
     @property
     def cancelled(self) -> threading.Event:
-        """Inside a step's function, it is set when that try should stop, as at its timeout.
+        """Inside a step's function, it is set when that try should stop, as at its timeout or a graceful cancel.
 
         The function should then raise, because a value that it returns counts. Elsewhere it is the message's event.
         """
@@ -132,37 +138,81 @@ class Flow(generated.Flow, Handle[Run]):
 
     @overload
     def wait(
-        self, name: str, timeout: Seconds | timedelta | None = None, *, type: None = None
+        self,
+        name: str,
+        timeout: Seconds | timedelta | None = None,
+        *,
+        until: datetime | None = None,
+        type: None = None,
     ) -> FlowSignal[Any] | None: ...
 
     @overload
-    def wait(self, name: str, timeout: Seconds | timedelta | None = None, *, type: Kind[T]) -> FlowSignal[T] | None: ...
+    def wait(
+        self,
+        name: str,
+        timeout: Seconds | timedelta | None = None,
+        *,
+        until: datetime | None = None,
+        type: Kind[T],
+    ) -> FlowSignal[T] | None: ...
 
     def wait(
-        self, name: str, timeout: Seconds | timedelta | None = None, *, type: Kind[T] | None = None
+        self,
+        name: str,
+        timeout: Seconds | timedelta | None = None,
+        *,
+        until: datetime | None = None,
+        type: Kind[T] | None = None,
     ) -> FlowSignal[Any] | None:
         """Waits for a signal or for children, and returns None after the timeout: see `fitzwire.Flow.wait`."""
-        return self._serve(lambda _, ordered: self._inner.wait(name, timeout, type, ordered))
+        return self._serve(lambda _, ordered: self._inner.wait(name, timeout, until, type, ordered))
 
     @overload
     def first(
-        self, names: Iterable[str], timeout: Seconds | timedelta | None = None, *, type: None = None
+        self,
+        names: Iterable[str],
+        timeout: Seconds | timedelta | None = None,
+        *,
+        until: datetime | None = None,
+        type: None = None,
     ) -> FlowSignal[Any] | None: ...
 
     @overload
     def first(
-        self, names: Iterable[str], timeout: Seconds | timedelta | None = None, *, type: Kind[T]
+        self,
+        names: Iterable[str],
+        timeout: Seconds | timedelta | None = None,
+        *,
+        until: datetime | None = None,
+        type: Kind[T],
     ) -> FlowSignal[T] | None: ...
 
     def first(
-        self, names: Iterable[str], timeout: Seconds | timedelta | None = None, *, type: Kind[T] | None = None
+        self,
+        names: Iterable[str],
+        timeout: Seconds | timedelta | None = None,
+        *,
+        until: datetime | None = None,
+        type: Kind[T] | None = None,
     ) -> FlowSignal[Any] | None:
         """Waits like `wait` for whichever of several names is done first. The others remain for later waits."""
-        return self._serve(lambda _, ordered: self._inner.first(names, timeout, type, ordered))
+        return self._serve(lambda _, ordered: self._inner.first(names, timeout, until, type, ordered))
 
     def sleep(self, name: str, duration: Seconds | timedelta) -> None:
         """Suspends the job like `wait`, until the duration has passed or a signal with the name arrives."""
         self._serve(lambda _, ordered: self._inner.sleep(name, duration, ordered))
+
+    def sleep_until(self, name: str, time: datetime) -> None:
+        """Sleeps until a time on the job's clock. The time needs a time zone, and one in the past returns at once."""
+        self._serve(lambda _, ordered: self._inner.sleep_until(name, time, ordered))
+
+    def now(self) -> datetime:
+        """Returns the time on the job's clock when a run first made this call: see `fitzwire.Flow.now`."""
+        return self._serve(lambda _, ordered: self._inner.now(ordered))
+
+    def restart(self, body: object) -> NoReturn:
+        """Lets the flow begin again with a new body and without its steps: see `fitzwire.Flow.restart`."""
+        self._serve(lambda _, ordered: self._inner.restart(body, ordered))
 
     @overload
     def results(self, name: str, type: None = None) -> list[StepJob[Any]]: ...
@@ -184,7 +234,7 @@ class Flow(generated.Flow, Handle[Run]):
             inbox.put(work)
             return future
 
-        async def run() -> T | FlowEnded:
+        async def run() -> T | FlowEnded | FlowCancelled:
             try:
                 return await unless_ended(lambda: make_call(here, ordered))
             finally:

@@ -23,9 +23,10 @@ def run_flow(
     *,
     signals: Mapping[str, Iterable[object]] | None = None,
     until: str | None = None,
+    advance: Seconds | timedelta | None = None,
     timeout: Seconds | timedelta | None = FLOW_TEST_TIMEOUT,
 ) -> QueueJobRecord:
     """The blocking form of `fitzwire.testing.run_flow`."""
     return client._connection.run(  # pyright: ignore[reportPrivateUsage]
-        lambda inner: run_async(inner, route, message_id, signals=signals, until=until, timeout=timeout)
+        lambda inner: run_async(inner, route, message_id, signals=signals, until=until, advance=advance, timeout=timeout)
     )

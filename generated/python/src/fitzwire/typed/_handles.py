@@ -126,6 +126,17 @@ class Queue(QueueBase[Client, T, R]):
         """Returns a job's record when the job has finished, or in its present state when the wait is over."""
         return self._job(await self._client.queue.wait(self.route, message_id, wait))
 
+    async def cancel(
+        self,
+        message_id: int | str,
+        *,
+        force: bool | None = False,
+        free_slot: bool | None = False,
+        graceful: bool | None = False,
+    ) -> None:
+        """Cancels a job, as `fitzwire.QueueClient.cancel` does. With `graceful`, its flow cleans up first."""
+        await self._client.queue.cancel(self.route, message_id, force=force, free_slot=free_slot, graceful=graceful)
+
     async def retry_dead(self, message_id: int | str) -> None:
         """Requeues a dead letter, as `fitzwire.QueueClient.retry_dead` does."""
         await self._client.queue.retry_dead(self.route, message_id)
@@ -142,14 +153,23 @@ class Queue(QueueBase[Client, T, R]):
         return await self._client.queue.set_step(self.route, message_id, name, body)
 
     async def signal(
-        self, message_id: int | str, name: str, value: S, type: Kind[S] | None = None, *, key: str | None = ""
+        self,
+        message_id: int | str,
+        name: str,
+        value: S,
+        type: Kind[S] | None = None,
+        *,
+        key: str | None = "",
+        exact: bool | None = False,
     ) -> fitzwire.QueueSignalReceipt:
         """Sends a signal for a job's next `Flow.wait` with that name. With a key, calling again is a duplicate.
 
         The value is encoded with the type or codec. By default it is plain JSON, or is encoded as its own class.
+
+        With `exact`, it answers only the wait with this very name, and raises `queue.wait_ended` if that has ended.
         """
         body = encode_signal(value, type, self.route)
-        return await self._client.queue.signal(self.route, message_id, name, body, key=key)
+        return await self._client.queue.signal(self.route, message_id, name, body, key=key, exact=exact)
 
     def results(self, message: QueueMessage, name: str) -> Items[StepJob[R]]:
         """Yields the jobs of a message's step, with their results decoded. Call it on the children's handle."""

@@ -23,9 +23,9 @@ from .._base.awaiting import check_async
 from .._base.error import FitzError, changed
 from .._base.failures import failure, invalid
 from .._queue.diagnosis import diagnose
-from .._queue.message import explain
+from .._queue.message import Reserved, explain, reserved_of
 from .._values.codec import Payload
-from ..sync._consumer import explain_error
+from ..sync._consumer import explain_error, reserved_behind
 from ..sync._handlers import check_handler
 
 T = TypeVar("T")
@@ -41,10 +41,16 @@ def check_parameters(handler: Callable[..., object], second: str) -> None:
         pass
 
 
+def reservation_of(message: fitzwire.QueueMessage | fitzwire.sync.QueueMessage) -> Reserved:
+    return reserved_of(message) if isinstance(message, fitzwire.QueueMessage) else reserved_behind(message)
+
+
 def store_result(
     payload: Payload[T], result: T, message: fitzwire.QueueMessage | fitzwire.sync.QueueMessage
 ) -> FitzError | None:
-    """Sets a job's result. Returns why that is impossible, or None if it is set or the job has an outcome."""
+    """Sets a job's result. Returns why that is impossible, or None if it is set or the job needs none."""
+    if (scope := reservation_of(message).scope) is not None and scope.cancellation.delivered:
+        return None
     try:
         message.set_result(payload.encode(result, "queue.process", "the result"))
     except fitzwire.PayloadError as error:
@@ -112,6 +118,7 @@ def async_handler(
             value = job.decode(message.body, "queue.process", "the job", message.route)
         except FitzError as error:
             return reject(message, error) if reject_undecodable else retry(message, error)
+        reserved_of(message).codec = job
         running = handler(value, message)
         # The consumer itself reports a handler that returns nothing to await.
         return finish(running, message, result) if inspect.isawaitable(running) else running
@@ -148,6 +155,7 @@ def blocking_handler(
             with unless_stale():
                 message.retry(reason_of(error), undecodable=True)
             raise
+        reserved_behind(message).codec = job
         returned = handler(value, message)
         if inspect.iscoroutine(returned):  # the consumer itself reports a coroutine
             return returned

@@ -115,6 +115,12 @@ def groups_of(task: asyncio.Task[Any]) -> set[asyncio.TaskGroup]:
     return {one for one in managers if type(one) is asyncio.TaskGroup}
 
 
+def errors_of_group(task: asyncio.Task[Any] | None) -> list[BaseException]:
+    """Returns the errors that the `TaskGroup` of a task has collected, for which it cancels that task."""
+    owners = (getattr(callback, "__self__", None) for callback in callbacks_of(task))
+    return [error for one in owners if isinstance(one, asyncio.TaskGroup) for error in getattr(one, "_errors", ())]
+
+
 def count_timers(task: asyncio.Task[Any]) -> int:
     """Returns how many timers of `asyncio.timeout`, `wait_for` and `wait` a paused task is under."""
     timers = set[object]()

@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, TypeVar, cast
 
-from ..._gen.defaults import FLOW_STILL_RUNNING_MESSAGE
+from ..._gen.defaults import FLOW_CANCELLED_MESSAGE, FLOW_STILL_RUNNING_MESSAGE
 
 E = TypeVar("E", bound=BaseException)
 
@@ -47,6 +47,33 @@ class StepFailed(Exception):
 
     def __reduce__(self) -> tuple[Any, ...]:
         return type(self), (self.step, self.error_type, self.reason, self.timed_out, self.still_running)
+
+
+class FlowCancelled(BaseException):
+    """The job has a graceful cancel, which has ended this call. The calls that follow are its clean-up.
+
+    It is neither an `Exception` nor an `asyncio.CancelledError`, so a fallback in `except Exception` does not run, and
+    `finally` does. Later runs get it at the same call. The job ends as cancelled whether its handler returns or raises
+    this error, also in a group that contains no other. After a `TaskGroup`, catch it with `except*`.
+    """
+
+    step: str
+    """The name of the step or wait, such as `think#2` for the second use of `think`."""
+    still_running: bool
+    """Whether the step's function had not returned after its cancellation, so that its effect may yet happen."""
+
+    def __init__(self, step: str, still_running: bool = False) -> None:
+        warning = f". {FLOW_STILL_RUNNING_MESSAGE}" if still_running else ""
+        super().__init__(f'step "{step}" {FLOW_CANCELLED_MESSAGE}{warning}')
+        self.step = step
+        self.still_running = still_running
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (self.step, self.still_running)
+
+
+class CancelDue(Exception):
+    """The broker has rejected a read or a wait because of the job's graceful cancel (Q-243)."""
 
 
 class Rejected(Exception):

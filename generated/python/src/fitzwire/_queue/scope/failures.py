@@ -16,7 +16,7 @@ from ..._base.logging import describe
 from ..._core.method import SECOND_MS
 from ..._core.options import size_of
 from ..._gen.bounds import QUEUE_ERROR_TYPE_BYTES_MAX, QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX
-from ..._gen.defaults import FLOW_STORED_FAILURE_MESSAGE
+from ..._gen.defaults import FLOW_CANCELLED_MESSAGE, FLOW_STORED_FAILURE_MESSAGE
 from ..._gen.queue import QueueOutcome, QueueStepFailure
 from .errors import FinalError, StepFailed, Stopped, wrapped
 from .lifetime import Lifetime
@@ -62,6 +62,16 @@ class Failure:
     follows: str | None = None
     call: int = 0
     """The number that `Running` has given its call."""
+    cancelled: bool = False
+    """Whether it is the job's graceful cancel, which the handler gets as FlowCancelled."""
+    optional: bool = False
+    """Whether the run continues if the step has another result, because a later run fails the call all the same."""
+
+
+def cancellation_of(step: str, ran_for: Seconds = 0, still_running: bool = False) -> Failure:
+    """Returns the failure of a call that a graceful cancel has ended."""
+    told = replace(details("", FLOW_CANCELLED_MESSAGE, ran_for), still_running=still_running)
+    return Failure(step, told, cancelled=True)
 
 
 class Failures:
@@ -121,11 +131,11 @@ class Failures:
     async def _store(self, one: Failure) -> None:
         self._life.check_live()
         try:
-            one.stored = await self._requests.fail_step(one.step, one.details, one.follows, one.original)
+            one.stored = await self._requests.fail_step(one.step, one.details, one.follows, one.original, one.cancelled)
         except Exception as error:
             self._life.end_for(error, one.step)  # before the lock lets another call try
             raise Stopped from None
-        if not one.stored:
+        if not (one.stored or one.optional):
             self._life.interrupt(failure("handle.stale", f'step "{one.step}" has a result, which the next run gets'))
             raise Stopped
 

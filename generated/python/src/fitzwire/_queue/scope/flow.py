@@ -5,8 +5,8 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
-from datetime import timedelta
-from typing import Any, TypeVar, overload
+from datetime import datetime, timedelta
+from typing import Any, NoReturn, TypeVar, overload
 
 from ..._base.clock import Seconds
 from ..._base.inherited import listing_inherited
@@ -39,6 +39,10 @@ class Flow(generated.Flow):
 
     A suspension, an outage or a full queue cancels the block, so `except Exception` does not see it. `finally` runs,
     but can begin no step. A call that could not be replayed makes the job a dead letter that says what to write.
+
+    A graceful cancel of the job raises `FlowCancelled` in the calls that are in progress, or else in the next one. The
+    calls after that run as usual, so clean up in `finally`, with steps that have `shield`. Put that `finally` around a
+    `gather`, because the block does not wait for the other branches of one that has failed.
     """
 
     def __init__(self, run: Run) -> None:
@@ -118,16 +122,31 @@ class Flow(generated.Flow):
 
     @overload
     async def wait(
-        self, name: str, timeout: Seconds | timedelta | None = None, *, type: None = None
+        self,
+        name: str,
+        timeout: Seconds | timedelta | None = None,
+        *,
+        until: datetime | None = None,
+        type: None = None,
     ) -> FlowSignal[Any] | None: ...
 
     @overload
     async def wait(
-        self, name: str, timeout: Seconds | timedelta | None = None, *, type: Kind[T]
+        self,
+        name: str,
+        timeout: Seconds | timedelta | None = None,
+        *,
+        until: datetime | None = None,
+        type: Kind[T],
     ) -> FlowSignal[T] | None: ...
 
     async def wait(
-        self, name: str, timeout: Seconds | timedelta | None = None, *, type: Kind[T] | None = None
+        self,
+        name: str,
+        timeout: Seconds | timedelta | None = None,
+        *,
+        until: datetime | None = None,
+        type: Kind[T] | None = None,
     ) -> FlowSignal[Any] | None:
         """Waits for the next signal from `QueueClient.signal`, or for the children of `send`. None means a timeout.
 
@@ -136,30 +155,69 @@ class Flow(generated.Flow):
         awaits is rejected, as is one that would suspend the job under a timer or alongside `asyncio.sleep`. The worker
         warns if another branch awaits anything else outside a step, because that branch is cancelled.
 
-        The timeout counts from the first run that reaches this wait, is rounded up to milliseconds, and is at most a
-        year.
+        The timeout counts from the first run that reaches this wait, is rounded up to milliseconds, and is at most
+        100 years (queue_flow_wait_ms_max). In its place, `until` ends the wait at a time on the job's clock, which
+        `now` reads. That time needs a time zone, and one in the past ends the wait at once.
         """
-        return await self._run.wait(name, timeout, type)
+        return await self._run.wait(name, timeout, until, type)
 
     @overload
     async def first(
-        self, names: Iterable[str], timeout: Seconds | timedelta | None = None, *, type: None = None
+        self,
+        names: Iterable[str],
+        timeout: Seconds | timedelta | None = None,
+        *,
+        until: datetime | None = None,
+        type: None = None,
     ) -> FlowSignal[Any] | None: ...
 
     @overload
     async def first(
-        self, names: Iterable[str], timeout: Seconds | timedelta | None = None, *, type: Kind[T]
+        self,
+        names: Iterable[str],
+        timeout: Seconds | timedelta | None = None,
+        *,
+        until: datetime | None = None,
+        type: Kind[T],
     ) -> FlowSignal[T] | None: ...
 
     async def first(
-        self, names: Iterable[str], timeout: Seconds | timedelta | None = None, *, type: Kind[T] | None = None
+        self,
+        names: Iterable[str],
+        timeout: Seconds | timedelta | None = None,
+        *,
+        until: datetime | None = None,
+        type: Kind[T] | None = None,
     ) -> FlowSignal[Any] | None:
         """Waits like `wait` for whichever of several names is done first. The others remain for later waits."""
-        return await self._run.first(names, timeout, type)
+        return await self._run.first(names, timeout, until, type)
 
     async def sleep(self, name: str, duration: Seconds | timedelta) -> None:
         """Suspends the job like `wait`, until the duration has passed or a signal with the name arrives."""
         await self._run.sleep(name, duration)
+
+    async def sleep_until(self, name: str, time: datetime) -> None:
+        """Sleeps until a time on the job's clock. The time needs a time zone, and one in the past returns at once."""
+        await self._run.sleep_until(name, time)
+
+    async def now(self) -> datetime:
+        """Returns the time on the job's clock when a run first made this call, in UTC.
+
+        The clock is the broker's time plus what `fitzwire.testing.run_flow` has skipped. Each call is a step, which a
+        graceful cancel does not end.
+        """
+        return await self._run.now()
+
+    async def restart(self, body: object) -> NoReturn:
+        """Lets the flow begin again with a new body and without its steps, so that a job can live for years.
+
+        Running steps finish first, and the block is then left as at a suspension, so a `finally` can begin no step. The
+        job keeps its ID, its options and the signals that it has not taken. Unfinished children reject the call.
+
+        The body is encoded by the typed handle that consumes the job. Without one, bytes and strings stay as they are,
+        and any other value is JSON. It must fit one request, which is just under 64 KiB.
+        """
+        await self._run.restart(body)
 
     @overload
     async def results(self, name: str, type: None = None) -> list[StepJob[Any]]: ...

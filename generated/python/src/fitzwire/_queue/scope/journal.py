@@ -132,6 +132,10 @@ class Journal:
         self._last, self._has_cancelled, self._returned_at = call, False, self.progress.note()
         self._mark_due(call)
 
+    def note_stayed(self) -> None:
+        """Starts the run's age again, because a stay counts as a new delivery (Q-258)."""
+        self._began = self._life.clock.now()
+
     def note_cancelled(self) -> None:
         self._has_cancelled = True
 

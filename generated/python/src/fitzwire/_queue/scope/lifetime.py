@@ -8,6 +8,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Container, Coroutine, Generator
 from contextlib import contextmanager
 from contextvars import ContextVar
+from math import inf
 from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeVar
 
 from ..._base.clock import Bell, Clock, Seconds, first
@@ -152,6 +153,15 @@ class Lifetime:
             self._message.interruption = failure("handle.stale", text, error)
         self._end(error)
 
+    def hand_over(self) -> None:
+        """Ends the scope of a stopping worker, and releases the job whatever the handler does (Q-257)."""
+        message = self._message
+        if self._over or message.interruption is not None or message.outcome is not None:
+            return
+        text = "the worker is stopping, so another one continues the flow"
+        message.interruption, message.handed_over = failure("handle.stale", text), True
+        self._end(self._error(failure("job.suspended", text)))
+
     def diverge(self, missing: str, called: str, error: BaseException | None = None) -> None:
         """Is `interrupt` for a run that differs from its journal, unless the delivery's end is decided (Q-233).
 
@@ -249,6 +259,11 @@ class Lifetime:
         """Whether the caller is another thread, or a task that has outlived the scope, of a suspended flow."""
         is_other_task = self.closed and self._owner not in (None, asyncio.current_task())
         return self._job.suspended and (is_other_task or not ordered)
+
+    @property
+    def has_outer_timer(self) -> bool:
+        """Whether the handler has set a timer around the whole scope, which each run starts anew."""
+        return self._outer_timers > 0 or self._outer_deadline != inf
 
     def is_under_timer(self, task: asyncio.Task[Any] | None, deadline: float) -> bool:
         """Whether the scope's code has set a timer around a paused task, whose `anyio_deadline` is given."""

@@ -80,6 +80,10 @@ class Names:
     def end(self, name: str) -> None:
         self._running.discard(name)
 
+    def forget_send(self, name: str) -> None:
+        """Notes that a send was cancelled before its function, so that it has no children to wait for."""
+        del self._sent[name]
+
     def awaitable(self, name: str) -> str:
         """Returns the step that a wait would take."""
         self._claim(name, False)

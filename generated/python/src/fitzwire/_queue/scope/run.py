@@ -7,22 +7,27 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Iterable
 from contextlib import asynccontextmanager
-from datetime import timedelta
+from datetime import datetime, timedelta
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 from ..._base.clock import Seconds
 from ..._base.error import FitzError
-from ..._base.failures import invalid, naming
+from ..._base.failures import failure, invalid, naming
+from ..._base.telemetry import StepInfo
 from ..._core.engine import Engine
-from ..._core.method import encode_items
+from ..._core.hooks import Ending
+from ..._core.method import decode_instant, encode_items
 from ..._core.options import check_type
 from ..._gen import defaults
 from ..._gen.queue import QUEUE_STEPS, QueueStep
-from ..._gen.queue_methods import QueueMethods, QueueParent
+from ..._gen.queue_methods import QueueParent
+from ..._gen.session import Capability
 from ..._gen.step_options import CheckedStepOptions, StepOptions
+from .cancellation import Cancellation
+from .children import Children
 from .closures import Closure, Closures
-from .errors import Rejected, Stopped
+from .errors import FlowCancelled, Rejected, Stopped
 from .failures import Failures
 from .held import HeldFailures
 from .journal import Call, Journal
@@ -30,18 +35,22 @@ from .lifetime import Lifetime
 from .names import Names
 from .order import Order
 from .patches import Patches
-from .requests import StepRequests, check_function, timeout_ms
+from .requests import StepRequests, WaitLimit, check_function, instant_ms, timeout_ms
+from .restarts import RESTART, RestartCall
 from .running import Running
 from .step_warnings import StepWarnings
-from .steps import Admission, StepCall, send
+from .steps import Admission, OwnStepCall, StepCall, send
 from .tries import Limits
 from .turns import turns_of
-from .values import FlowSignal, StepJob, Values
-from .waits import Received, WaitCall
+from .values import FlowSignal, StepJob, Values, encode_body
+from .waits import EndingCall, Received, WaitCall
 
 if TYPE_CHECKING:
     from ..job import Job
     from ..message import Reserved
+
+NOW: Final = "clock:now"
+"""The name of the steps that store the job's clock."""
 
 
 async def open_run(message: Reserved, job: Job | None, blocking: bool) -> Run:
@@ -91,26 +100,47 @@ class Run:
         self.running: Running = Running(self.life, self.warnings)
         pause = defaults.FLOW_REACTION_PAUSE if blocking else 0
         self.held: HeldFailures = HeldFailures(self.life, self.running, self.order, self.warnings, pause)
-        self.storing: asyncio.Lock = asyncio.Lock()
-        """Makes the broker list new values in the order in which the handler gets them."""
+        self.cancellation: Cancellation = Cancellation()
+        self.begin_try: Callable[[str, int], Ending] | None = self._begin_try if self.engine.hooks.has_step else None
+        """Calls the hooks before a try of a step's function, if there are any."""
         self.listed: dict[str, QueueStep] = {}
         self.positions: dict[str, int] = {}
-        self.waits: dict[str, None] = {}
-        """The steps of the waits that have not returned. Only a replay can have more than one."""
-        self.unbegun: list[str] = []
-        """The calls whose functions could not begin, because the code had returned."""
+        self.waits: dict[str, EndingCall] = {}
+        """The waits that have not returned, by their steps. Only a replay can have more than one."""
+        self._unbegun: list[str] = []  # the calls whose functions could not begin, because the code had returned
+        self._left_cancelled = False  # FlowCancelled has left the scope's code
         self._succeeded = False  # the scope has been left without an error
         self._message = message
         self._job = job
         self._blocking = blocking
         self._closures = Closures(blocking)
         self._patches = Patches(self.journal, self.names)
+        self._children = Children(self.engine, message.route, message.delivery.message_id)
 
     def load(self, steps: list[QueueStep], extra_patience: Seconds) -> None:
         self.listed = {step.name: step for step in steps}
         self.positions = {name: position for position, name in enumerate(self.listed)}
         self.journal.load(steps, extra_patience)
         self._patches.load(steps)
+
+    @property
+    def is_stopping(self) -> bool:
+        return self._job.is_stopping
+
+    def _begin_try(self, step: str, number: int) -> Ending:
+        info = StepInfo(route=self._message.route, message_id=self._message.delivery.message_id, step=step, try_=number)
+        return self.engine.hooks.begin_step(info)
+
+    def is_cancelled_by(self, error: BaseException) -> bool:
+        """Whether a handler's error is only its stored cancel, so that a completion ends the job as cancelled."""
+        return self.cancellation.explains(error) and self.failures.all_stored
+
+    def note_unbegun(self, name: str, shield: bool) -> None:
+        """Notes a call that has come too late for its function. After a cancel, only a clean-up is worth a report."""
+        if (shield or not self._left_cancelled) and name not in self._unbegun:
+            self._unbegun.append(name)
+            if self._succeeded:
+                self._report_unbegun(name)
 
     def _report_unbegun(self, name: str) -> None:
         text = f'step "{name}" has not run, because the flow\'s code returned without awaiting it'
@@ -121,21 +151,20 @@ class Run:
         self._job.report_error(RuntimeError(f'step "{step}" {defaults.FLOW_STRAY_BRANCH_MESSAGE}'))
 
     @asynccontextmanager
-    async def _calling(self, name: object, ordered: bool) -> AsyncGenerator[None]:
-        """Admits a call. Apart from StepFailed, its errors end the scope, and its caller sees only a cancellation."""
+    async def _calling(self, name: object, ordered: bool, shield: bool = False) -> AsyncGenerator[None]:
+        """Admits a call. Its errors, apart from StepFailed and FlowCancelled, end the scope and cancel its caller."""
         life = self.life
         self.order.note_call()
         if self.waits and life.is_left_behind(ordered):  # without a wait, the reservation was lost
             self.warnings.suspended_in_background(str(name), defaults.FLOW_AFTER_SUSPENSION_MESSAGE)
-        if self._succeeded and life.current_step() is None and str(name) not in self.unbegun:
-            self.unbegun.append(str(name))
-            self._report_unbegun(str(name))
+        if self._succeeded and life.current_step() is None:
+            self.note_unbegun(str(name), shield)
         try:
             life.check_live()
             if life.current_step() is not None:
                 raise Rejected(name, defaults.FLOW_INSIDE_STEP_MESSAGE)
             if life.returned:
-                self.unbegun.append(str(name))
+                self.note_unbegun(str(name), shield)
                 raise Stopped
             yield
             return
@@ -158,7 +187,7 @@ class Run:
         options: StepOptions,
         ordered: bool = True,
     ) -> Any:
-        async with self._calling(name, ordered):
+        async with self._calling(name, ordered, bool(options.get("shield"))):
             self._check_call(name, False)
             check_function(fn)
             checked = CheckedStepOptions(options)
@@ -166,7 +195,7 @@ class Run:
             limits = Limits(checked.attempts or usual, checked.attempts is not None, checked.timeout or None)
             values = Values(kind, self._message.route)
             with self._closures.using(closure):
-                admission = Admission(self, self.names.begin_step(name, ordered), ordered, checked.added)
+                admission = Admission(self, self.names.begin_step(name, ordered), ordered, checked.added, checked.shield)
                 return await StepCall(self, name, admission, fn, values, limits).result()
 
     async def patched(self, name: str, ordered: bool = True) -> bool:
@@ -178,11 +207,32 @@ class Run:
             async with patch.storing:
                 self.life.check_live()
                 if patch.answer is None:
-                    admission = Admission(self, step, ordered, added=not patch.proposal)
-                    values, limits = Values(bool, self._message.route), Limits(1, False, None)
-                    stored = await StepCall(self, step, admission, lambda: patch.proposal, values, limits).result()
-                    patch.answer = bool(stored)
-                return patch.answer
+                    # It has no effect to prevent, and a clean-up may need the answer.
+                    admission = Admission(self, step, ordered, added=not patch.proposal, shield=True)
+                    values = Values(bool, self._message.route)
+                    patch.answer = await OwnStepCall(self, step, admission, lambda: patch.proposal, values).result()
+                return bool(patch.answer)
+
+    async def now(self, ordered: bool = True) -> datetime:
+        async with self._calling(NOW, ordered):
+            self._check_call(NOW, False)
+            self.engine.require(Capability.FLOW_JOURNAL)
+            admission = Admission(self, self.names.use(NOW, ordered), ordered, shield=True)
+
+            def clock() -> int:
+                if admission.clock is None:
+                    raise failure("conn.unsupported", "the broker lacks the capability flow_journal")
+                return admission.clock
+
+            values = Values(int, self._message.route)
+            return decode_instant(await OwnStepCall(self, NOW, admission, clock, values).result())
+
+    async def restart(self, body: object, ordered: bool = True) -> NoReturn:
+        async with self._calling(RESTART, ordered):
+            if self.waits:
+                raise Rejected(RESTART, defaults.FLOW_DURING_WAIT_MESSAGE)
+            self.engine.require(Capability.FLOW_JOURNAL)
+            await RestartCall(self, RESTART).result(encode_body(body, self._message.codec, self._message.route))
 
     def removed(self, name: str, ordered: bool = True) -> None:
         """An error ends the scope, which the handler sees at its next call or at the end of its block."""
@@ -208,26 +258,52 @@ class Run:
             try:
                 with self._closures.using(closure):
                     await send(self, step, fn, ordered)
+            except FlowCancelled:
+                self.names.forget_send(name)
+                raise
             finally:
                 self.names.end(name)
 
+    def _limit(self, timeout: Seconds | timedelta | None, until: datetime | None) -> WaitLimit:
+        if until is None:
+            return WaitLimit(None if timeout is None else timeout_ms("timeout", timeout))
+        if timeout is not None:
+            raise invalid("give timeout or until, not both")
+        return self._limit_at("until", until)
+
+    def _limit_at(self, name: str, time: datetime) -> WaitLimit:
+        limit = WaitLimit(until=instant_ms(name, time))
+        self.engine.require(Capability.FLOW_JOURNAL)
+        return limit
+
     async def wait(
-        self, name: str, timeout: Seconds | timedelta | None, kind: object, ordered: bool = True
+        self, name: str, timeout: Seconds | timedelta | None, until: datetime | None, kind: object, ordered: bool = True
     ) -> FlowSignal[Any] | None:
         async with self._calling(name, ordered):
             self._check_call(name, True)
             self.names.check_signal(name)
-            values, ms = Values(kind, self._message.route), None if timeout is None else timeout_ms("timeout", timeout)
-            return signal_of(await WaitCall(self, self.names.take(name, ordered), ms, ordered).one(name), values)
+            values, limit = Values(kind, self._message.route), self._limit(timeout, until)
+            return signal_of(await WaitCall(self, self.names.take(name, ordered), limit, ordered).one(name), values)
 
     async def sleep(self, name: str, duration: Seconds | timedelta, ordered: bool = True) -> None:
         async with self._calling(name, ordered):
             self._check_call(name, True)
-            ms = timeout_ms("duration", duration)
-            await WaitCall(self, self.names.take(name, ordered), ms, ordered).one(name)
+            limit = WaitLimit(timeout_ms("duration", duration))
+            await WaitCall(self, self.names.take(name, ordered), limit, ordered).one(name)
+
+    async def sleep_until(self, name: str, time: datetime, ordered: bool = True) -> None:
+        async with self._calling(name, ordered):
+            self._check_call(name, True)
+            limit = self._limit_at("time", time)
+            await WaitCall(self, self.names.take(name, ordered), limit, ordered).one(name)
 
     async def first(
-        self, names: Iterable[str], timeout: Seconds | timedelta | None, kind: object, ordered: bool = True
+        self,
+        names: Iterable[str],
+        timeout: Seconds | timedelta | None,
+        until: datetime | None,
+        kind: object,
+        ordered: bool = True,
     ) -> FlowSignal[Any] | None:
         try:
             names = check_names(names)
@@ -239,22 +315,22 @@ class Run:
             self._check_call(own, True)
             for name in names:
                 self.names.check_signal(name)
-            values, ms = Values(kind, self._message.route), None if timeout is None else timeout_ms("timeout", timeout)
+            values, limit = Values(kind, self._message.route), self._limit(timeout, until)
             steps = {self.names.awaitable(name): name for name in names}
-            return signal_of(await WaitCall(self, self.names.use(own, ordered), ms, ordered).first(steps), values)
+            return signal_of(await WaitCall(self, self.names.use(own, ordered), limit, ordered).first(steps), values)
 
     async def results(self, name: str, kind: object, ordered: bool = True) -> list[StepJob[Any]]:
         async with self._calling(name, ordered):
             check_name(name)
             if self.waits:
                 raise Rejected(name, defaults.FLOW_DURING_WAIT_MESSAGE)
-            message, values, step = self._message, Values(kind, self._message.route), self.names.finished(name)
+            values, step = Values(kind, self._message.route), self.names.finished(name)
             result: asyncio.Future[list[StepJob[Any]]] = asyncio.get_running_loop().create_future()
 
             async def work() -> None:
-                jobs = QueueMethods(self.engine).step_jobs(message.route, message.delivery.message_id, step)
                 with self.requests.fetching(), self.journal.progress:
-                    self.order.offer(result, [values.child(job) async for job in jobs], exempt=True)
+                    jobs = await self._children.of(step, self.listed.get(step))
+                    self.order.offer(result, [values.child(job) for job in jobs], exempt=True)
 
             self.life.spawn(step, work)
             return await self.life.receive(result)
@@ -263,6 +339,8 @@ class Run:
         """Ends the scope after its code has returned or failed. Raises the cause of the end, if there is one."""
         life = self.life
         life.leave_block()
+        if error is not None and self.cancellation.explains(error):  # it counts as a return (Q-253)
+            error, self._left_cancelled = None, True
         try:
             if error is None:
                 await self._finish_code()
@@ -270,8 +348,7 @@ class Run:
                 if not isinstance(error, SystemExit | KeyboardInterrupt | GeneratorExit):
                     self.journal.check_failure(error)
                 life.stop()
-            if not await life.join(defaults.QUEUE_FAILURE_JOIN_MAX, lambda: life.handler_cancelled):
-                self.warnings.outlasted("queue_failure_join_max")
+            await self._join_functions()
             if error is None:
                 await self.order.idle()
         finally:
@@ -287,16 +364,24 @@ class Run:
                 return self.failures.attach_originals(error)
             for unseen in self.failures.unseen_errors():
                 self._job.report_error(unseen)
-            for name in self.unbegun:
+            for name in self._unbegun:
                 self._report_unbegun(name)
             self._succeeded = True
             return None
         if self._job.suspended and self._message.rejected:  # a wait in flight has overtaken it, so it is no dead letter
             self._job.report_error(life.cause)
-        if self._blocking or not life.handler_cancelled:
+        if self._blocking or not (life.handler_cancelled or self._message.handed_over):
             raise life.cause from life.cause.__cause__
         if not isinstance(error, asyncio.CancelledError):
             raise asyncio.CancelledError
+
+    async def _join_functions(self) -> None:
+        """Lets running functions finish and store their values. A hand-over waits as long as a wait would."""
+        limit, name = defaults.QUEUE_FAILURE_JOIN_MAX, "queue_failure_join_max"
+        if self._message.handed_over:
+            limit, name = defaults.QUEUE_WAIT_JOIN_MAX, "queue_wait_join_max"
+        if not await self.life.join(limit, lambda: self.life.handler_cancelled):
+            self.warnings.outlasted(name)
 
     async def _finish_code(self) -> None:
         """Checks and stores what the scope's code leaves behind when it returns."""

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
@@ -21,13 +22,13 @@ from ..._gen.defaults import (
 )
 from ..._gen.queue import QueueStep, QueueStepState
 from ..._gen.queue_methods import QueueParent
-from .errors import Rejected, Stopped, wrapped
-from .failures import Failure, details
+from .errors import CancelDue, Rejected, Stopped, wrapped
+from .failures import Failure, cancellation_of, details
 from .journal import Call
 from .order import Arrival
 from .requests import has_value
 from .running import Barrier
-from .tries import Function, Limits
+from .tries import Function, Limits, Try
 from .values import Values
 
 if TYPE_CHECKING:
@@ -38,18 +39,28 @@ class Result(asyncio.Future[bytes | Failure]):
     """Reports its cancellation at once, because the handler's next call can begin in the same turn."""
 
     on_cancel: Callable[[], None] | None = None
+    is_protected: Callable[[], bool] | None = None
+    """Tells whether the caller's present cancellation is to be ignored."""
 
     def cancel(self, msg: Any | None = None) -> bool:
+        if self.is_protected is not None and self.is_protected():
+            return True
         cancelled = super().cancel(msg)
         if self.on_cancel is not None:
             self.on_cancel()
         return cancelled
 
 
+def stored_failure(step: QueueStep) -> Failure | None:
+    if step.failure is None:
+        return None
+    return Failure(step.name, step.failure, stored=True, cancelled=bool(step.cancelled))
+
+
 def stored_result(step: QueueStep) -> bytes | Failure | None:
     """Returns a checkpoint's result, or None if its function is to run."""
     if step.failure is not None:
-        return Failure(step.name, step.failure, stored=True)
+        return stored_failure(step)
     if step.value is None and (step.jobs or step.state is not QueueStepState.OPEN):
         raise Rejected(step.name, FLOW_OTHER_KIND_MESSAGE)
     return step.value
@@ -61,9 +72,12 @@ class Admission:
     An added step has no entry, and the journal holds neither its function nor its result.
     """
 
-    def __init__(self, run: Run, step: str, ordered: bool, added: bool = False) -> None:
+    def __init__(self, run: Run, step: str, ordered: bool, added: bool = False, shield: bool = False) -> None:
         self.call: Call = Call(step, False)
         self.added: bool = added
+        self.shield: bool = shield
+        self.clock: int | None = None
+        """The time on the job's clock at the latest read, in Unix milliseconds."""
         self.caller: asyncio.Task[Any] | None = asyncio.current_task()
         self._run = run
         self._threaded = not ordered
@@ -77,7 +91,10 @@ class Admission:
         return self.added or (position is not None and not self._run.journal.lists(self.call))
 
     async def wait(self, function: Function) -> QueueStep | None:
-        """Waits until the function may begin, stores the call's entry, and returns what the step has by then."""
+        """Waits until the function may begin, stores the call's entry, and returns what the step has by then.
+
+        It raises CancelDue if a graceful cancel keeps the function from beginning.
+        """
         run = self._run
         function.check_wanted()
         self._check_branch()  # a turn after the call, because a failing branch frees its semaphore before it ends
@@ -93,9 +110,28 @@ class Admission:
             function.check_wanted()
             if self._had_failed:  # the failure may have had to pass several gathers
                 self._check_branch()
-            stored = await run.requests.begin_step(self.call.step, None if self.added else self._entry)
+            stored = await self._read()
         function.check_wanted()
         return stored
+
+    async def _read(self) -> QueueStep | None:
+        run, entry = self._run, None if self.added else self._entry
+        try:
+            reply = await run.requests.begin_step(self.call.step, entry, self.shield, run.is_stopping)
+        except CancelDue:
+            run.cancellation.request()
+            raise
+        if reply.hand_over:
+            run.life.hand_over()
+            raise Stopped
+        self.clock = reply.clock
+        return next(iter(reply.steps), None)
+
+    async def before_retry(self) -> None:
+        """Lets a stopping worker hand the job over instead of trying the function again (Q-257)."""
+        if self._run.is_stopping:
+            with suppress(CancelDue):  # the read has recalled the function
+                await self._read()
 
     async def _pass(self, barrier: Barrier, function: Function) -> int:
         """Waits for the calls that were running at the last failure. Returns how many failures to store (Q-172)."""
@@ -104,7 +140,7 @@ class Admission:
         await function.hold_back(QUEUE_WAIT_JOIN_MAX, barrier.cleared)
         if not barrier.cleared.done():
             if run.life.returned:
-                run.unbegun.append(self.call.step)
+                run.note_unbegun(self.call.step, self.shield)
                 raise Stopped
             run.running.skip(barrier)
         await run.order.idle()  # the handler may react to their results by failing, or by cancelling this call
@@ -112,9 +148,35 @@ class Admission:
         return run.failures.count_through(barrier.below, self._failures_before)
 
     def _check_branch(self) -> None:
-        """Rejects a call in a branch of a `gather` that has failed, unless an earlier run has begun it."""
-        if not self._run.journal.lists(self.call) and self._run.life.is_in_failed_gather(self.caller):
+        """Rejects a call in a branch of a `gather` that has failed, unless an earlier run has begun it.
+
+        A graceful cancel is no error of the code. It cancels such a branch, and lets that branch's clean-up run.
+        """
+        run = self._run
+        if run.journal.lists(self.call) or self.is_clean_up or not run.life.is_in_failed_gather(self.caller):
+            return
+        if not run.cancellation.delivered or self.caller is None:
             raise Rejected(self.call.step, FLOW_FAILED_GATHER_MESSAGE)
+        self.caller.cancel()
+        raise Stopped
+
+    @property
+    def is_clean_up(self) -> bool:
+        return self.shield and self._run.cancellation.delivered
+
+    def error_of(self, result: Failure) -> BaseException:
+        """Notes that the handler gets the call's failure, and returns the error to raise."""
+        run = self._run
+        if run.life.returned:  # the failure could no longer be stored
+            return Stopped()
+        run.running.note_failure()
+        run.failures.add(result, self.number, run.order.last)
+        run.order.note_returned(self.call.step, self.call)
+        if not result.cancelled:
+            return run.failures.error_of(result)
+        for wait in list(run.waits.values()):
+            wait.cancel_beside(self.number)
+        return run.cancellation.deliver(self.call.step, result.details.still_running)
 
     def end(self, worker: asyncio.Task[None] | None = None) -> None:
         """Lets the calls proceed that wait for this one, once its worker has ended."""
@@ -133,7 +195,7 @@ class StepCall:
         self._run = run
         self._name = name
         self._step = admission.call.step
-        self._function = Function(run.life, run.warnings, self._step, fn)
+        self._function = Function(run.life, run.warnings, self._step, fn, run.begin_try)
         self._values = values
         self._limits = limits
         self._admission = admission
@@ -150,6 +212,8 @@ class StepCall:
         else:
             self._worker = run.life.spawn(step, self._work)
         self._result.on_cancel = self._cancel
+        if self._admission.is_clean_up:
+            self._result.is_protected = self._is_protected
         try:
             result = await run.life.receive(self._result)
         except asyncio.CancelledError:
@@ -160,12 +224,12 @@ class StepCall:
         if isinstance(result, bytes):
             run.order.note_returned(step, self._admission.call)
             return self._values.decode(step, result, "queue.steps")
-        if run.life.returned:  # the failure could no longer be stored
-            raise Stopped
-        run.running.note_failure()
-        run.failures.add(result, self._admission.number, run.order.last)
-        run.order.note_returned(step, self._admission.call)
-        raise run.failures.error_of(result)
+        raise self._admission.error_of(result)
+
+    def _is_protected(self) -> bool:
+        """Whether a `TaskGroup` would cut this clean-up short, because that of another task has finished first."""
+        run = self._run
+        return not self._result.done() and run.life.is_live() and run.cancellation.aborts_clean_up(self._admission.caller)
 
     def _finish(self, worker: asyncio.Task[None] | None) -> None:
         """Ends the call, only once. Later functions still wait for the worker, if one is given."""
@@ -214,27 +278,59 @@ class StepCall:
             arrival.set_result(value)
 
     async def _work(self) -> None:
-        stored = await self._admission.wait(self._function)
+        run, admission = self._run, self._admission
+        try:
+            stored = await admission.wait(self._function)
+        except CancelDue:
+            return run.held.add(admission.number, self._result, cancellation_of(self._step), admission.added)
         if stored is None or not self._answer(stored, None):
-            with self._run.journal.progress:
+            with run.journal.progress:
                 await self._run_function()
+
+    async def _try(self) -> Try | Failure:
+        run, function = self._run, self._function
+        if not self._admission.shield:
+            run.cancellation.watch(function)
+        try:
+            last = await function.try_until_done(
+                run.engine, self._limits, run.failures.unseen, self._admission.before_retry
+            )
+        finally:
+            run.cancellation.forget(function)
+        is_stray = self._was_stray or run.life.is_in_failed_gather(self._admission.caller)
+        if is_stray and isinstance(last, Try) and not self._admission.is_clean_up:
+            run.report_stray_step(self._step)
+        return last
 
     async def _run_function(self) -> None:
         run, step, function, admission = self._run, self._step, self._function, self._admission
-        last = await function.try_until_done(run.engine, self._limits, run.failures.unseen)
+        last = await self._try()
         if isinstance(last, Failure):
             return run.held.add(admission.number, self._result, last, admission.added)
-        if self._was_stray or run.life.is_in_failed_gather(admission.caller):
-            run.report_stray_step(step)
         if run.life.may_have_settled(step):
             return run.life.check_live()
         body = self._values.encode(step, last.value)
-        async with run.storing:
-            await run.order.idle()
-            run.order.offer(self._result, await run.requests.set_step(step, body), exempt=admission.added)
+        await run.order.idle()
+        run.order.offer(self._result, await run.requests.set_step(step, body), exempt=admission.added)
         if function.abandoned and run.order.returned == self._results_before and not run.life.winding_down.done():
             # No other result has beaten it, so the handler would act as if a step that has succeeded had timed out.
             run.life.interrupt(failure("handle.stale", f'step "{step}" has a result, which the next run gets'))
+
+
+class OwnStepCall(StepCall):
+    """A step whose value the scope itself provides, as for `now` and `patched`. No hook sees it."""
+
+    def __init__(self, run: Run, name: str, admission: Admission, value: Callable[[], object], values: Values) -> None:
+        super().__init__(run, name, admission, value, values, Limits(1, False, None))
+        self._value = value
+
+    async def _try(self) -> Try:
+        return Try(self._value())
+
+
+def cancelled_send(step: QueueStep | None) -> Failure | None:
+    """Returns the stored cancellation of a send. That of a step with jobs belongs to its wait."""
+    return stored_failure(step) if step is not None and step.cancelled and not step.jobs else None
 
 
 def has_children(step: QueueStep | None) -> bool:
@@ -274,22 +370,28 @@ async def send(run: Run, step: str, fn: Callable[[QueueParent], Any], ordered: b
 
     async def work() -> None:
         function = Function(run.life, run.warnings, step, partial(fn, run.requests.parent(step)))
-        if not has_children(await admission.wait(function)):
+        try:
+            stored = await admission.wait(function)
+        except CancelDue:
+            return run.held.add(admission.number, result, cancellation_of(step), False)
+        if (cancelled := cancelled_send(stored)) is None and not has_children(stored):
             with run.journal.progress:
                 await run_function(function)
         run.requests.note_stored(step)
-        run.order.offer(result, SENT)
+        run.order.offer(result, cancelled or SENT)
 
     worker: asyncio.Task[None] | None = None
-    if has_children(run.listed.get(step)):
-        run.order.offer(result, SENT, run.positions[step], admission.is_exempt(run.positions[step]))
+    if (mark_of_cancel := cancelled_send(run.listed.get(step))) is not None or has_children(run.listed.get(step)):
+        run.order.offer(result, mark_of_cancel or SENT, run.positions[step], admission.is_exempt(run.positions[step]))
     else:
         worker = run.life.spawn(step, work)
     try:
-        await run.life.receive(result)
+        outcome = await run.life.receive(result)
     except asyncio.CancelledError:
         run.journal.note_cancelled()
         raise
     finally:
         admission.end(worker)
+    if isinstance(outcome, Failure):
+        raise admission.error_of(outcome)
     run.order.note_returned(step, admission.call)

@@ -5,17 +5,18 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from inspect import isawaitable
 from typing import Any
 
 from ..._base.clock import Seconds, first
 from ..._core.engine import Engine
+from ..._core.hooks import Ending
 from ..._gen.defaults import FLOW_STEP_BACKOFF, QUEUE_TIMEOUT_GRACE
 from .awaits import awaits_thread
 from .errors import Exited, FinalError, Stopped, wrapped
-from .failures import Failure, raised, timed_out
+from .failures import Failure, cancellation_of, raised, timed_out
 from .lifetime import INSIDE, Lifetime, start
 from .step_warnings import StepWarnings
 
@@ -45,12 +46,24 @@ class Try:
 class Function:
     """The function of one call. Each try is a task, so that the scope can stop waiting for it."""
 
-    def __init__(self, life: Lifetime, warnings: StepWarnings, step: str, fn: Callable[[], Any]) -> None:
+    def __init__(
+        self,
+        life: Lifetime,
+        warnings: StepWarnings,
+        step: str,
+        fn: Callable[[], Any],
+        begin_try: Callable[[str, int], Ending] | None = None,
+    ) -> None:
+        """begin_try calls the hooks with the step and the number of the try."""
         self._life = life
         self._warnings = warnings
         self._step = step
         self._fn = fn
-        self._abandoned: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._begin_try = begin_try
+        self._tries = 0
+        loop = asyncio.get_running_loop()
+        self._abandoned: asyncio.Future[None] = loop.create_future()
+        self._recalled: asyncio.Future[None] = loop.create_future()
 
     @property
     def abandoned(self) -> bool:
@@ -65,6 +78,11 @@ class Function:
         """Cancels the running try, and prevents further ones."""
         self._abandoned.set_result(None)
 
+    def recall(self) -> None:
+        """Is `abandon` for a graceful cancel, after which the call still gets a value or a failure (Q-254)."""
+        if not self._recalled.done():
+            self._recalled.set_result(None)
+
     async def hold_back(self, limit: Seconds, until: asyncio.Future[None]) -> None:
         """Waits for a future, unless the limit passes, the call is abandoned or the scope winds down first."""
         await first(self._life.clock, limit, until, self._abandoned, self._life.winding_down)
@@ -77,24 +95,35 @@ class Function:
 
     async def _call(self) -> Try:
         INSIDE.set((self._life, self._step))
+        end, failed = None, None
         try:
             self.check_wanted()
+            if self._recalled.done():
+                raise Stopped
+            if self._begin_try is not None:
+                end = self._begin_try(self._step, self._tries)
             value = self._fn()
             return Try(value=await value if isawaitable(value) else value)
         except (SystemExit, KeyboardInterrupt, Exited) as error:
+            failed = error.error if isinstance(error, Exited) else error
             if self._life.closed:  # no handler is left to raise it
                 raise
-            self._life.end_for_exit(error.error if isinstance(error, Exited) else error)
+            self._life.end_for_exit(failed)
             return Try(error=Stopped())
         except GeneratorExit:
+            end = None  # the garbage collector closes it, in no context of its own
             raise
         except BaseException as error:
-            return Try(error=error)
+            return Try(error=(failed := error))
+        finally:
+            if end is not None:
+                end(failed)
 
     async def try_once(self, timeout: Seconds | None) -> Try:
+        self._tries += 1
         life, task = self._life, start(self._call())
         life.functions.add(task)
-        await first(life.clock, timeout, task, self._abandoned)
+        await first(life.clock, timeout, task, self._abandoned, self._recalled)
         late = not task.done()
         if late:
             if not awaits_thread(task):
@@ -110,13 +139,17 @@ class Function:
         result.timed_out = late
         return result
 
-    async def try_until_done(self, engine: Engine, limits: Limits, unseen: dict[str, Failure]) -> Try | Failure:
+    async def try_until_done(
+        self, engine: Engine, limits: Limits, unseen: dict[str, Failure], before_retry: Callable[[], Awaitable[None]]
+    ) -> Try | Failure:
         """Returns the try that has succeeded, or the failure after the last one. It notes failed tries in unseen."""
-        life, tries, began = self._life, 0, self._life.clock.now()
+        life, began = self._life, self._life.clock.now()
         while not (one := await self.try_once(limits.timeout)).succeeded:
             self.check_wanted()
-            tries += 1
-            used_up, ran_for = tries == limits.attempts, life.clock.now() - began
+            used_up, ran_for = self._tries == limits.attempts, life.clock.now() - began
+            if self._recalled.done():
+                unseen.pop(self._step, None)
+                return cancellation_of(self._step, ran_for, one.still_running)
             final = None if one.timed_out or one.error is None else next(wrapped(one.error, FinalError), None)
             if one.timed_out or one.error is None:
                 details = timed_out(limits.timeout or 0, one.still_running, ran_for)
@@ -126,8 +159,10 @@ class Function:
             failure = unseen[self._step] = Failure(self._step, details, original=one.error, hopeless=hopeless)
             if used_up or final is not None or one.still_running:
                 return failure
-            await first(life.clock, engine.delay(FLOW_STEP_BACKOFF, tries - 1), self._abandoned, life.winding_down)
+            pause = engine.delay(FLOW_STEP_BACKOFF, self._tries - 1)
+            await first(life.clock, pause, self._abandoned, self._recalled, life.winding_down)
             if life.winding_down.done():
                 raise Stopped
+            await before_retry()
         unseen.pop(self._step, None)
         return one

@@ -7,15 +7,18 @@ from __future__ import annotations
 import json
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, fields
+from functools import lru_cache
 from inspect import iscoroutine
 from numbers import Number
 from typing import Any, Final, Generic, TypeAlias, TypeVar, cast
 
 from ..._base.error import FitzError
+from ..._base.failures import invalid
+from ..._core.window import Data, bytes_of
 from ..._gen.bounds import QUEUE_VALUE_BYTES_MAX
 from ..._gen.names import OperationName
 from ..._gen.queue_methods import QueueStepJob
-from ..._values.codec import JsonCodec, Payload, is_codec, reject_constant
+from ..._values.codec import Codec, JsonCodec, Payload, is_codec, reject_constant
 from ..._values.scalars import expect
 from .errors import Rejected
 
@@ -99,17 +102,38 @@ UNTYPED: Final = JsonOrText(Any, None)
 STRINGS: Final = JsonOrText(str, "")
 
 
+@lru_cache(maxsize=256)
+def json_of_class(kind: type) -> Utf8Json:
+    """Compiles a class once. Other types are not cached, because unions in different orders are equal."""
+    return Utf8Json(kind)
+
+
 def flow_payload(kind: Any, route: str) -> Payload[Any]:
     """Returns the codec for what a call names as its type."""
     codec = UNTYPED if kind is None else STRINGS if kind is str else RawBytes() if kind is bytes else kind
-    return Payload[Any](codec if is_codec(codec) else Utf8Json(codec), route)
+    if not is_codec(codec):
+        codec = json_of_class(codec) if isinstance(codec, type) else Utf8Json(codec)
+    return Payload(cast("Codec[Any]", codec), route)
+
+
+def kind_of(value: object) -> type | None:
+    """Returns the class of a value that is not plain JSON."""
+    return None if isinstance(value, dict | list | tuple | str | int | float | None) else type(value)
 
 
 def encode_signal(value: object, kind: Any, route: str) -> bytes:
     """Encodes a signal. Without a kind, a value that is not plain JSON is encoded as its own class."""
-    if kind is None and not isinstance(value, dict | list | tuple | str | int | float | None):
-        kind = type(value)
-    return flow_payload(kind, route).encode(value, "queue.signal", "the signal")
+    return flow_payload(kind_of(value) if kind is None else kind, route).encode(value, "queue.signal", "the signal")
+
+
+def encode_body(body: object, payload: Payload[Any] | None, route: str) -> bytes:
+    """Encodes the body of a restart. payload is the codec of the typed handle that consumes the job, if any (Q-255)."""
+    if payload is None and isinstance(body, str | bytes | bytearray | memoryview):
+        return bytes_of(cast(Data, body))
+    try:
+        return (payload or flow_payload(kind_of(body), route)).encode(body, "queue.process", "the body")
+    except FitzError as error:
+        raise invalid(error.text) from error.__cause__
 
 
 class Values:

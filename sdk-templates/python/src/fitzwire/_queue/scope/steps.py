@@ -227,7 +227,9 @@ class StepCall:
     def _is_protected(self) -> bool:
         """Whether a `TaskGroup` would cut this clean-up short, because that of another task has finished first."""
         run = self._run
-        return not self._result.done() and run.life.is_live() and run.cancellation.aborts_clean_up(self._admission.caller)
+        return (
+            not self._result.done() and run.life.is_live() and run.cancellation.aborts_clean_up(self._admission.caller)
+        )
 
     def _finish(self, worker: asyncio.Task[None] | None) -> None:
         """Ends the call, only once. Later functions still wait for the worker, if one is given."""
