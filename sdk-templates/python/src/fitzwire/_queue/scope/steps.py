@@ -172,8 +172,9 @@ class Admission:
         run.order.note_returned(self.call.step, self.call)
         if not result.cancelled:
             return run.failures.error_of(result)
-        for wait in list(run.waits.values()):
-            wait.cancel_beside(self.number)
+        if not run.cancellation.delivered:  # later waits belong to the clean-up
+            for wait in list(run.waits.values()):
+                wait.cancel_beside(self.number)
         return run.cancellation.deliver(self.call.step, result.details.still_running)
 
     def end(self, worker: asyncio.Task[None] | None = None) -> None:
