@@ -7,7 +7,6 @@ Its hooks need `pip install "fitzwire[otel]"`.
 
 from __future__ import annotations
 
-import calendar
 import logging
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
@@ -67,8 +66,7 @@ class Plan:
 
     def next_month(self) -> Plan:
         year, month = self.due.year + self.due.month // 12, self.due.month % 12 + 1
-        day = min(self.due.day, calendar.monthrange(year, month)[1])
-        return replace(self, due=self.due.replace(year, month, day))
+        return replace(self, due=self.due.replace(year, month, min(self.due.day, 28)))  # every month has that day
 
 
 class Payments(Protocol):

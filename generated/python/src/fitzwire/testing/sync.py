@@ -28,5 +28,7 @@ def run_flow(
 ) -> QueueJobRecord:
     """The blocking form of `fitzwire.testing.run_flow`."""
     return client._connection.run(  # pyright: ignore[reportPrivateUsage]
-        lambda inner: run_async(inner, route, message_id, signals=signals, until=until, advance=advance, timeout=timeout)
+        lambda inner: run_async(
+            inner, route, message_id, signals=signals, until=until, advance=advance, timeout=timeout
+        )
     )

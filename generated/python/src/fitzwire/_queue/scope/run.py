@@ -195,7 +195,9 @@ class Run:
             limits = Limits(checked.attempts or usual, checked.attempts is not None, checked.timeout or None)
             values = Values(kind, self._message.route)
             with self._closures.using(closure):
-                admission = Admission(self, self.names.begin_step(name, ordered), ordered, checked.added, checked.shield)
+                admission = Admission(
+                    self, self.names.begin_step(name, ordered), ordered, checked.added, checked.shield
+                )
                 return await StepCall(self, name, admission, fn, values, limits).result()
 
     async def patched(self, name: str, ordered: bool = True) -> bool:

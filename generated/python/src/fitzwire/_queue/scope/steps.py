@@ -174,8 +174,9 @@ class Admission:
         run.order.note_returned(self.call.step, self.call)
         if not result.cancelled:
             return run.failures.error_of(result)
-        for wait in list(run.waits.values()):
-            wait.cancel_beside(self.number)
+        if not run.cancellation.delivered:  # later waits belong to the clean-up
+            for wait in list(run.waits.values()):
+                wait.cancel_beside(self.number)
         return run.cancellation.deliver(self.call.step, result.details.still_running)
 
     def end(self, worker: asyncio.Task[None] | None = None) -> None:
@@ -229,7 +230,9 @@ class StepCall:
     def _is_protected(self) -> bool:
         """Whether a `TaskGroup` would cut this clean-up short, because that of another task has finished first."""
         run = self._run
-        return not self._result.done() and run.life.is_live() and run.cancellation.aborts_clean_up(self._admission.caller)
+        return (
+            not self._result.done() and run.life.is_live() and run.cancellation.aborts_clean_up(self._admission.caller)
+        )
 
     def _finish(self, worker: asyncio.Task[None] | None) -> None:
         """Ends the call, only once. Later functions still wait for the worker, if one is given."""
