@@ -179,15 +179,15 @@ func (x *flowTest) hideJournals() {
 	})
 }
 
-// staying starts a worker whose second run has replayed enough steps to stay through the waits of body.
+// earlyStays lets a run stay that has replayed one step.
+var earlyStays = fitztest.WithLimits(func(l *bounds.Limits) { l.QueueStayStepsMin = 1 })
+
+// staying starts a worker whose second run may stay through the waits of body.
 func (x *flowTest) staying(o *fitz.ConsumeOptions, body func(context.Context, *fitz.Flow) error) *fitz.QueueConsumer {
 	return consume(x.T, x.client, o, func(ctx context.Context, m *fitz.QueueMessage) error {
 		x.note("run")
-		return m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) (err error) {
-			for range bounds.QueueStayStepsMin {
-				err = flow.Step(ctx, "prepare", func(context.Context) error { return nil }, nil)
-			}
-			if err = errors.Join(err, flow.Sleep(ctx, "leave", time.Millisecond)); err != nil {
+		return m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
+			if err := flow.Sleep(ctx, "leave", time.Millisecond); err != nil {
 				return err
 			}
 			return body(ctx, flow)
@@ -197,7 +197,7 @@ func (x *flowTest) staying(o *fitz.ConsumeOptions, body func(context.Context, *f
 
 // the loop lasts ten times as long as the worker's timeout.
 func TestStayStartsTheWorkersTimeoutAgain(t *testing.T) {
-	testFlow(t, func(x *flowTest) {
+	testFlowWith(t, earlyStays, func(x *flowTest) {
 		x.staying(&fitz.ConsumeOptions{Timeout: time.Second}, func(ctx context.Context, flow *fitz.Flow) (err error) {
 			for round := 0; round < 50 && err == nil; round++ {
 				err = flow.Sleep(ctx, "nap", 200*time.Millisecond)
@@ -210,7 +210,7 @@ func TestStayStartsTheWorkersTimeoutAgain(t *testing.T) {
 
 //
 func TestDrainEndsAStayAtOnce(t *testing.T) {
-	testFlow(t, func(x *flowTest) {
+	testFlowWith(t, earlyStays, func(x *flowTest) {
 		worker := x.staying(nil, func(ctx context.Context, flow *fitz.Flow) error {
 			defer x.note("left")
 			return ignore(flow.Wait(ctx, "approval", 0))
@@ -222,6 +222,26 @@ func TestDrainEndsAStayAtOnce(t *testing.T) {
 		x.want(x.record(), "blocked 0", "", "run", "run", "left")
 		if took := time.Since(began); took > 0 {
 			x.Errorf("the drain took %v", took)
+		}
+	})
+}
+
+// the clean-up does not wait for the stay's end.
+func TestGracefulCancelReachesAStay(t *testing.T) {
+	testFlowWith(t, earlyStays, func(x *flowTest) {
+		closed := make(chan time.Time, 1)
+		x.staying(nil, func(ctx context.Context, flow *fitz.Flow) error {
+			return errors.Join(ignore(flow.Wait(ctx, "approval", 0)), flow.Step(ctx, "close", func(context.Context) error {
+				closed <- time.Now()
+				return nil
+			}, nil))
+		})
+		fitztest.RunFlow(x, x.client, jobs, x.id, &fitztest.FlowOptions{Until: "approval"})
+		began := time.Now()
+		must(x.T, x.client.Queue().Cancel(x.Context(), jobs, x.id, &fitz.QueueCancelOptions{Graceful: true}))
+		r := fitztest.RunFlow(x, x.client, jobs, x.id, nil)
+		if took := (<-closed).Sub(began); r.State != fitz.QueueJobStateCancelled || took > 0 {
+			x.Errorf("the job is %s, and its clean-up began after %v", r.State, took)
 		}
 	})
 }

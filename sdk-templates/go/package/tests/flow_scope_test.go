@@ -32,10 +32,15 @@ type flowTest struct {
 	seen []string
 }
 
-// testFlow sends a job with two attempts.
+// testFlow sends a job with two attempts. Every suspension is followed by a replay.
 func testFlow(t *testing.T, test func(*flowTest)) {
+	testFlowWith(t, fitztest.WithLimits(func(l *bounds.Limits) { l.QueueStayStepsMin = 100000 }), test)
+}
+
+// testFlowWith is testFlow with other limits.
+func testFlowWith(t *testing.T, limits fitztest.Option, test func(*flowTest)) {
 	synctest.Test(t, func(t *testing.T) {
-		x := &flowTest{T: t, broker: fitztest.Start(t)}
+		x := &flowTest{T: t, broker: fitztest.Start(t, limits)}
 		x.client = connect(t, x.broker, discardLog)
 		keepRecords(t, x.client.Queue())
 		x.id = sendJob(t, x.client.Queue(), &fitz.SendOptions{MaxAttempts: 2})
