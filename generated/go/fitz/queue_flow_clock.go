@@ -17,14 +17,14 @@ import (
 // if the broker lacks the capability flow_journal.
 func (f *Flow) Now(ctx context.Context) (time.Time, error) {
 	unixMs, err := storedAnswer(ctx, f, "clock:now", StepOptions{Shield: true}, func(c *flowCall) (uint64, error) {
-		if c.clock > 0 {
-			return c.clock, nil
-		}
 		err := c.session.require(wire.CapFlowJournal)
-		if err == nil {
+		if err == nil && c.clock == 0 {
 			err = violation("a step without the job's clock", nil)
 		}
-		return 0, f.fail(c.step, in(sdk.QueueStepsOperation.Name, f.job.route, err))
+		if err != nil {
+			return 0, f.fail(c.step, in(sdk.QueueStepsOperation.Name, f.job.route, err))
+		}
+		return c.clock, nil
 	})
 	if err != nil {
 		return time.Time{}, err

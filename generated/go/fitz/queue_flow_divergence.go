@@ -92,7 +92,8 @@ func (d *delivery) prepareCompletion() error {
 }
 
 // endHandler follows the return of the flow's handler, and returns the error that counts for the job. A handler can
-// ignore neither the panic of a step's function nor unreached entries. FlowCancelled is no error.
+// ignore neither the panic of a step's function nor unreached entries. FlowCancelled is no error
+//
 func (f *Flow) endHandler(err error) error {
 	if f.isOwnCancel(err) {
 		err = f.storeCancel()

@@ -118,7 +118,7 @@ func (f *Flow) failuresBefore(w *flowWait) int {
 	return f.failures - len(f.unstored) + i
 }
 
-// storeCancel precedes a completion by the flow's own code, so that a job which has got FlowCancelled ends as cancelled.
+// storeCancel precedes a completion by the flow's own code, so that a job with a FlowCancelled ends as cancelled.
 func (f *Flow) storeCancel() error {
 	if !f.graceful.seen.Load() || f.graceful.marked.Load() {
 		return nil

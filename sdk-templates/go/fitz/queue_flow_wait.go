@@ -301,7 +301,8 @@ func (f *Flow) await(w *flowWait, call *journaledCall) (waitResult, error) {
 	if err != nil {
 		return waitResult{}, f.failToRead(w.step, err)
 	}
-	return waitResult{name: w.name, step: w.step, value: reply.Value, timedOut: reply.State != wire.QueueAwaitStateDone}, nil
+	timedOut := reply.State != wire.QueueAwaitStateDone
+	return waitResult{name: w.name, step: w.step, value: reply.Value, timedOut: timedOut}, nil
 }
 
 // endWait returns a wait's result in its turn, if it has one, and then lets calls begin again.

@@ -18,8 +18,9 @@ const slowDrain = 5 * time.Second
 // or outbox.abandoned as Close does. A second signal closes the client at once. It logs a warning if no consumer or RPC
 // worker is running when it is called.
 //
-// Unlike Drain, it lets no further step of a flow begin. Running steps finish and store their values, and the job is then
-// released to another worker without using an attempt. A job that has an expiry or was replaced finishes its run.
+// Unlike Drain, it lets no further step of a flow begin. Running steps finish and store their values, and the job is
+// then released to another worker without using an attempt. A job that has an expiry or was replaced finishes
+// its run.
 //
 // If a consumer has stopped with an error, or the client is closed, it drains the rest and returns that error, which
 // is auth.rejected if the token of WithToken has expired. When it returns, the client is closed and the signals have

@@ -36,8 +36,8 @@ type Sandbox interface {
 	Close(ctx context.Context, task Task) error
 }
 
-// agent closes its box whether the work ends, fails or is cancelled. After a suspension no step begins, so the box stays
-// open while the job waits.
+// agent closes its box whether the work ends, fails or is cancelled. After a suspension no step begins, so the box
+// stays open while the job waits.
 func agent(ctx context.Context, flow *fitz.Flow, box Sandbox, task Task) error {
 	err := work(ctx, flow, box, task)
 	closeBox := func(ctx context.Context) error { return box.Close(ctx, task) }

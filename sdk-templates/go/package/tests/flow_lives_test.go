@@ -62,7 +62,8 @@ func TestCleanUpWhoseErrorIsJoinedWithTheCancelIsRetried(t *testing.T) {
 	testFlow(t, func(x *flowTest) {
 		outcomes := []error{errDeclined, errDeclined, nil}
 		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
-			return errors.Join(flow.Step(ctx, "pay", x.cancelJob, nil), flow.Step(ctx, "close", func(context.Context) (err error) {
+			paid := flow.Step(ctx, "pay", x.cancelJob, nil)
+			return errors.Join(paid, flow.Step(ctx, "close", func(context.Context) (err error) {
 				err, outcomes = outcomes[0], outcomes[1:]
 				x.note(err)
 				return err
@@ -100,7 +101,8 @@ func TestWaitBesideACancelledStepIsCancelled(t *testing.T) {
 			pass(time.Millisecond) // the step begins
 			_, waited := flow.Wait(ctx, "approval", 0)
 			paying.Wait()
-			return errors.Join(paid, waited, flow.Sleep(ctx, "nap", time.Hour), flow.Step(ctx, "close", x.effect("close", nil), nil))
+			slept := flow.Sleep(ctx, "nap", time.Hour)
+			return errors.Join(paid, waited, slept, flow.Step(ctx, "close", x.effect("close", nil), nil))
 		})
 		x.want(r, "cancelled 0", "", "close")
 	})
