@@ -296,3 +296,28 @@ async def test_each_try_of_a_step_has_a_span_under_its_run(broker: dict[str, str
         "messaging.fitz.step.name": "mail",
         "messaging.fitz.step.try": 2,
     }
+
+
+@pytest.mark.asyncio
+async def test_the_metrics_of_jobs_name_their_queues_also_for_a_selector(broker: dict[str, str]) -> None:
+    received, consumed, selector = (f"queue://otel/wildcard/{name}" for name in ("received", "consumed", "*"))
+
+    async def work(_: fitzwire.QueueMessage) -> None:
+        pass
+
+    async with fitzwire.connect(broker["tcp"], hooks=fitzwire.otel.Hooks()) as client:
+        await client.queue.send(received, "")
+        (message,) = await client.queue.receive(selector)
+        await message.complete()
+        async with client.queue.consume(selector, work):
+            await client.queue.wait(consumed, await client.queue.send(consumed, "", keep_finished=60), 30)
+    data: Any = METRICS.get_metrics_data()
+    routes = {
+        metric.name: {point.attributes.get("messaging.destination.name") for point in metric.data.data_points}
+        & {received, consumed, selector}
+        for scope in data.resource_metrics[0].scope_metrics
+        for metric in scope.metrics
+    }
+    assert routes["messaging.client.sent.messages"] == {received, consumed}
+    assert routes["messaging.client.consumed.messages"] == {received, consumed}
+    assert routes["messaging.process.duration"] == {consumed}

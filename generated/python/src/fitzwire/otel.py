@@ -9,13 +9,16 @@ the headers of queue messages, stream records and calls, so that a handler conti
 from __future__ import annotations
 
 import time
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from contextvars import ContextVar
+from dataclasses import replace
 from typing import Final
 
 import fitzwire
 from fitzwire import Attribute, Metric
 
+from ._base.telemetry import received_routes
 from ._gen.bounds import ROUTE_BYTES_MAX, SDK_METRIC_ROUTES_MAX
 from ._gen.telemetry import BUCKETS, COUNTERS, HISTOGRAMS, SPAN_RULES, SYSTEM, SpanRule
 
@@ -67,7 +70,7 @@ class Hooks(fitzwire.Hooks):
 
     def begin(self, operation: fitzwire.OperationInfo) -> Callable[[BaseException | None], None] | None:
         if operation.background:
-            return lambda error: self._count_messages(operation, operation.messages, error)
+            return lambda error: self._count_operation(operation, error)
         span, end = self._start(operation, None, Metric.OPERATION_DURATION)
         if operation.domain != "attachment":  # it can be a step of a send, whose span the headers must carry
             _SENDER.set(span)
@@ -79,7 +82,7 @@ class Hooks(fitzwire.Hooks):
                 span.set_attribute(Attribute.BATCH_COUNT.value, operation.messages)
             for link in _links_to(*operation.received_headers):
                 span.add_link(link.context)
-            self._count_messages(operation, operation.messages, error)
+            self._count_operation(operation, error)
             end(error)
 
         return end_operation
@@ -130,6 +133,13 @@ class Hooks(fitzwire.Hooks):
             return
         amount = (event.count or 0) if metric is Metric.SUBSCRIPTION_DROPPED else 1
         self._counters[metric].add(amount, {Attribute.SYSTEM.value: SYSTEM})
+
+    def _count_operation(self, operation: fitzwire.OperationInfo, error: BaseException | None) -> None:
+        """Counts an operation's messages. Received jobs count for their own queues, and not for a selector."""
+        if not (routes := received_routes(operation)):
+            return self._count_messages(operation, operation.messages, error)
+        for route, messages in Counter(routes).items():
+            self._count_messages(replace(operation, route=route), messages, error)
 
     def _count_messages(
         self, info: fitzwire.OperationInfo | fitzwire.ProcessInfo, messages: int, error: BaseException | None

@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Iterable
 from contextvars import ContextVar
 from datetime import datetime, timedelta
 from functools import partial
-from typing import Any, Final, NoReturn, TypeAlias, TypeVar, overload
+from typing import Any, Final, NoReturn, TypeAlias, TypeVar, assert_never, overload
 
 from .._base.clock import Seconds
 from .._base.error import FitzError
@@ -212,7 +212,7 @@ class Flow(generated.Flow, Handle[Run]):
 
     def restart(self, body: object) -> NoReturn:
         """Lets the flow begin again with a new body and without its steps: see `fitzwire.Flow.restart`."""
-        self._serve(lambda _, ordered: self._inner.restart(body, ordered))
+        assert_never(self._serve(lambda _, ordered: self._inner.restart(body, ordered)))
 
     @overload
     def results(self, name: str, type: None = None) -> list[StepJob[Any]]: ...

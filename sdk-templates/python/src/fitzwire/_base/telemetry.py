@@ -26,12 +26,21 @@ class OperationInfo:
     """
     received_headers: Sequence[Mapping[str, str]] = field(default=(), compare=False, repr=False)
     """The headers of each job that `receive` got. It is set by the time the operation ends."""
+    _received_routes: Sequence[str] = field(default=(), init=False, compare=False, repr=False)
 
 
-def note_received(operation: OperationInfo, messages: int, headers: Sequence[Mapping[str, str]] = ()) -> None:
+def note_received(
+    operation: OperationInfo, messages: int, headers: Sequence[Mapping[str, str]] = (), routes: Sequence[str] = ()
+) -> None:
     """Completes the record that the hook `begin` has got, and which hooks themselves cannot change."""
     object.__setattr__(operation, "messages", messages)
     object.__setattr__(operation, "received_headers", headers)
+    object.__setattr__(operation, "_received_routes", routes)
+
+
+def received_routes(operation: OperationInfo) -> Sequence[str]:
+    """Returns the queue of each job that `receive` got, because the operation's own route may be a selector."""
+    return operation._received_routes  # pyright: ignore[reportPrivateUsage]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

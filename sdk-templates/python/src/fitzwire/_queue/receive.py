@@ -64,7 +64,7 @@ async def take(session: Session, request: wire.QueueTakeRequest) -> list[Reserve
             raise
         if operation is not None and not request.settles:
             headers = [{header.key: header.value for header in one.delivery.headers or ()} for one in whole]
-            note_received(operation, len(whole), headers)
+            note_received(operation, len(whole), headers, [one.route for one in whole])
         return whole
 
 

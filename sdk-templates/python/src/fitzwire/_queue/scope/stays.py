@@ -34,10 +34,10 @@ class Stays:
         return await exchange_keyed(engine, op, replace(request, stay=None))
 
     async def _park(self, session: Session, request: QueueAwaitStepRequest) -> QueueAwaitStepReply:
-        self._parked = session, request
+        parked = self._parked = session, request
         try:
             reply = await session.exchange(QUEUE_AWAIT_STEP, request, parks=True)  # renewals need its slot
-            if reply.stayed and self._parked is None:  # `end` came too late, so its request releases the job
+            if reply.stayed and self._parked is not parked:  # `end` came too late, so its request releases the job
                 return QueueAwaitStepReply(state=QueueAwaitState.SUSPENDED, value=b"")
             return reply
         finally:
