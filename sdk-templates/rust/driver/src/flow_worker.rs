@@ -1,24 +1,24 @@
 //! The worker of conformance/flows, whose package comment describes the programs that it runs.
 
 use std::sync::Mutex;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use fitzwire::{
-    Client, ConsumeOptions, FinalError, Flow, FlowSignal, QueueEntry, QueueMessage, SendManyOptions, StepFailed,
-    StepOptions,
+    Client, ConsumeOptions, FinalError, Flow, FlowCancelled, FlowSignal, QueueEntry, QueueMessage, SendManyOptions,
+    StepFailed, StepOptions,
 };
 use futures_util::future::{BoxFuture, select_all, try_join_all};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, oneshot};
 
 pub type Failure = Box<dyn std::error::Error + Send + Sync>;
 type Trace = Mutex<Vec<String>>;
 
 const CHILDREN: &str = "queue://flows/test/children";
 
-/// Consumes until the standard input ends.
+/// Consumes until the standard input ends, or a signal stops the worker.
 #[tokio::main]
 pub async fn run(url: &str, world: &str) -> Result<(), Failure> {
     let client = fitzwire::connect(url).await?;
@@ -30,9 +30,21 @@ pub async fn run(url: &str, world: &str) -> Result<(), Failure> {
     });
     let options = ConsumeOptions::default().concurrency(32).reservation(Duration::from_secs(5));
     let _consumer = client.queue().consume("queue://flows/test/*", handler, options).await?;
-    println!("ready");
-    tokio::task::spawn_blocking(|| std::io::copy(&mut std::io::stdin(), &mut std::io::sink())).await??;
-    client.close().await?;
+    let input_ended = async {
+        println!("ready");
+        // The runtime would wait for a blocking task after a signal.
+        let (end, ended) = oneshot::channel();
+        std::thread::spawn(|| end.send(std::io::copy(&mut std::io::stdin(), &mut std::io::sink())));
+        ended.await
+    };
+    tokio::select! {
+        biased; // so that signals are caught before the worker is ready
+        stopped = client.run_until_signal() => stopped?,
+        ended = input_ended => {
+            ended??;
+            client.close().await?;
+        }
+    }
     Ok(())
 }
 
@@ -75,6 +87,19 @@ impl<'a> Run<'a> {
             "try" => {
                 let Err(error) = self.block(&op["body"], trace).await else { return Ok(Vec::new()) };
                 trace.lock().unwrap().push(caught(&error));
+                self.block(&op["catch"], trace).await?;
+                if op["rethrow"] == true {
+                    return Err(error);
+                }
+            }
+            "guard" => {
+                let flow = self.flow.ok_or("the op is outside a flow")?;
+                let error = match flow.cancellable(self.block(&op["body"], trace)).await {
+                    Err(cancelled) => cancelled.into(),
+                    Ok(Err(error)) if error.is::<FlowCancelled>() => error,
+                    Ok(result) => return result.map(|()| Vec::new()),
+                };
+                trace.lock().unwrap().push("cancelled".to_owned());
                 self.block(&op["catch"], trace).await?;
                 if op["rethrow"] == true {
                     return Err(error);
@@ -124,11 +149,13 @@ impl<'a> Run<'a> {
     async fn call(self, op: &'a Value, trace: &'a Trace) -> Result<Option<String>, Failure> {
         let flow = self.flow.ok_or("the op is outside a flow")?;
         let (name, timeout) = (text(&op["name"]), time(&op["timeout_ms"]));
+        let until = time(&op["until_ms"]).map(|since| UNIX_EPOCH + since);
         match text(&op["op"]) {
             "step" => {
                 let attempts = op["attempts"].as_u64().unwrap_or_default().try_into()?;
                 let options = StepOptions::default().attempts(attempts).timeout(timeout.unwrap_or_default());
-                let step = flow.step_with(name, || self.function(op, trace), options.added(op["added"] == true));
+                let options = options.added(op["added"] == true).shield(op["shield"] == true);
+                let step = flow.step_with(name, || self.function(op, trace), options);
                 let value = match time(&op["cancel_after_ms"]) {
                     Some(limit) => tokio::time::timeout(limit, step).await.ok(),
                     None => Some(step.await),
@@ -147,16 +174,31 @@ impl<'a> Run<'a> {
                 self.block(&op["body"], trace).await?;
             }
             "removed" => flow.removed(name),
-            "wait" => return Ok(Some(signalled(name, flow.wait(name, timeout).await))),
+            "restart" => flow.restart(name.to_owned()).await,
+            "now" => return Ok(Some(format!("now={}", flow.now().await.duration_since(UNIX_EPOCH)?.as_millis()))),
+            "wait" => {
+                let signal = match until {
+                    Some(until) => flow.wait_until(name, until).await,
+                    None => flow.wait(name, timeout).await,
+                };
+                return Ok(Some(signalled(name, signal)));
+            }
             "first" => {
                 let names: Vec<_> = list(&op["names"]).map(text).collect();
-                return Ok(Some(signalled("first", flow.first(&names, timeout).await)));
+                let signal = match until {
+                    Some(until) => flow.first_until(&names, until).await,
+                    None => flow.first(&names, timeout).await,
+                };
+                return Ok(Some(signalled("first", signal)));
             }
             "results" => {
                 let states: Vec<_> = flow.results::<()>(name).await.iter().map(|job| job.state.to_string()).collect();
                 return Ok(Some(format!("{name}={}", states.join(","))));
             }
-            "sleep" => flow.sleep(name, timeout.unwrap_or_default()).await,
+            "sleep" => match until {
+                Some(until) => flow.sleep_until(name, until).await,
+                None => flow.sleep(name, timeout.unwrap_or_default()).await,
+            },
             "send" if op["forget_parent"] == true => flow.send(name, async |_| Ok(())).await,
             "send" => {
                 let entries: Vec<_> = list(&op["children"]).map(text).map(QueueEntry::new).collect();

@@ -12,6 +12,7 @@ mod durable;
 mod fitzd;
 mod flow_failures;
 mod flow_journal;
+mod flow_lives;
 mod flow_scope;
 mod flows;
 mod goaway;

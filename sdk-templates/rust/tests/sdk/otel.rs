@@ -6,8 +6,8 @@ use std::time::Duration;
 use anyhow::Context as _;
 use fitzwire::{
     AcquireOptions, CallOptions, Client, ConnectOptions, ConsumeOptions, HoldOptions, ObserveOptions, QueueMessage,
-    ReadOptions, RetryOptions, SendOptions, ServeOptions, StreamConsumeOptions, StreamEntry, WriteOptions, handler,
-    typed,
+    ReadOptions, RetryOptions, SendOptions, ServeOptions, StepOptions, StreamConsumeOptions, StreamEntry, WriteOptions,
+    handler, typed,
 };
 use futures_util::FutureExt;
 use opentelemetry::metrics::{Histogram, HistogramBuilder, InstrumentProvider, Meter, MeterProvider, SyncInstrument};
@@ -174,6 +174,60 @@ async fn one_trace_runs_through_a_retry_a_call_and_a_stream() {
             let is_of_queue = value(attributes, "messaging.operation.name").starts_with("queue.");
             assert_eq!(value(attributes, "messaging.destination.name").contains("://"), is_of_queue, "{attributes:?}");
         }
+    })
+    .await;
+}
+
+/// Q-260. The worker has a wildcard, and its handler fails after a replay.
+#[tokio::test]
+async fn hooks_nest_in_their_order_around_the_tries_of_a_step_and_the_log_of_a_failure() {
+    let header = |name: &str, value: &str| (name.to_owned(), value.to_owned());
+    let options = ConnectOptions::new()
+        .inject(move || [header("tenant", "acme"), header("request", "1")])
+        .inject(move || [header("request", "2")])
+        .extract(|headers| tracing::info_span!("tenant", id = headers["tenant"]))
+        .extract(|_| panic!("the hook panics"))
+        .extract(|headers| tracing::info_span!("request", id = headers["request"]));
+    traced(options, async |client| {
+        let order = handler(async |job: QueueMessage| {
+            job.flow(async |flow| {
+                let mut answers = [Err("busy"), Ok(())].into_iter();
+                let charge = || tracing::info_span!("pay").in_scope(|| std::future::ready(answers.next().unwrap()));
+                flow.step_with("charge", charge, StepOptions::default().attempts(2)).await?;
+                flow.sleep("nap", Duration::from_millis(1)).await;
+                anyhow::bail!("out of stock")
+            })
+            .await
+        });
+        let consumer = client.queue().consume("queue://a/b/*", order, ConsumeOptions::default()).await.unwrap();
+        forget();
+        finished(client, client.queue().send(JOBS, "", SendOptions::default().max_attempts(1)).await.unwrap()).await;
+        consumer.drain().await.unwrap();
+
+        let spans = SPANS.lock().unwrap().clone();
+        let parent = |span: &&SpanData| spans.iter().find(|one| one.span_context.span_id() == span.parent_span_id);
+        let path = |span| {
+            let names = std::iter::successors(Some(span), parent)
+                .map(|one| format!("{}{}", one.name, value(&one.attributes, "id")));
+            names.collect::<Vec<_>>().join(" < ")
+        };
+        let handler = format!("request2 < tenantacme < fitz.queue.process {JOBS} < fitz.queue.send {JOBS}");
+        let paid: Vec<_> = spans.iter().filter(|span| span.name == "pay").map(path).collect();
+        assert_eq!(paid, vec![format!("pay < fitz.step < {handler}"); 2]);
+        let tries = spans.iter().filter(|span| span.name == "fitz.step" && span.span_kind == SpanKind::Internal);
+        let attributes = ["messaging.fitz.step.name", "messaging.fitz.step.try", "error.type"];
+        let tries: Vec<_> = tries.map(|span| attributes.map(|name| value(&span.attributes, name))).collect();
+        assert_eq!(tries, [["charge", "1", "_OTHER"], ["charge", "2", ""]]);
+        let logs_failure = |span: &&SpanData| {
+            span.events.iter().any(|event| value(&event.attributes, "event") == "fitz.queue.handler_failed")
+        };
+        assert_eq!(spans.iter().filter(logs_failure).map(path).collect::<Vec<_>>(), [handler]);
+
+        let measured = MEASURED.lock().unwrap();
+        assert!(measured.iter().all(|(_, attributes)| value(attributes, "messaging.operation.name") != "step"));
+        let runs = measured.iter().filter(|(name, _)| name == "messaging.process.duration");
+        let queues: Vec<_> = runs.map(|(_, attributes)| value(attributes, "messaging.destination.name")).collect();
+        assert_eq!(queues, [JOBS; 2]);
     })
     .await;
 }

@@ -1,6 +1,7 @@
-//! Sends the children of a step once, and lists their results.
+//! Sends the children of a step once.
 
 use super::call::{Call, Kind};
+use super::cancel::is_cancelled;
 use super::failure::StepFailed;
 use super::names::Names;
 use super::scope::{Ended, NewFailure, Scope};
@@ -8,7 +9,7 @@ use super::step::has_value;
 use crate::base::error::Error;
 use crate::generated::defaults::{FLOW_OTHER_KIND_MESSAGE, FLOW_SENT_IN_PART_MESSAGE, FLOW_SENT_NOTHING_MESSAGE};
 use crate::generated::errors::Code;
-use crate::generated::methods::{QueueParent, QueueStepJob, QueueStepJobsOptions};
+use crate::generated::methods::QueueParent;
 use crate::generated::queue::{QueueStep, QueueStepFailure, QueueStepState};
 use crate::queue::traces::Traces;
 
@@ -25,6 +26,9 @@ impl Scope {
         }
         if self.replay_send(&mut call).await? {
             return Ok(());
+        }
+        if self.is_cancelling() {
+            return Err(call.cancel().await);
         }
         let parent = QueueParent::new(self.route(), self.job.reservation.id, &call.step);
         let sent = self.function(Box::pin(async { run(parent).await.map(drop) })).await?;
@@ -54,6 +58,7 @@ impl Scope {
             source: None,
             traces: Traces::NONE,
             is_permanent: false,
+            is_cancellation: false,
         };
         self.update(|state| state.failures.push(mark));
         self.act_on(self.view(|state| state.failures.len())).await
@@ -68,6 +73,7 @@ impl Scope {
         };
         match step {
             Some(step) if has_children(&step) => call.take_turn(position).await.map(|()| true),
+            Some(step) if is_cancelled(&step) => Err(call.replay_cancellation(position, step.failure).await),
             Some(QueueStep { failure: Some(failure), .. }) if failure.abandoned => {
                 Err(call.replay_abandoned(&failure).await)
             }
@@ -76,20 +82,6 @@ impl Scope {
             }
             _ => Ok(false),
         }
-    }
-
-    pub async fn results(&self, number: usize, name: &str) -> Result<Vec<QueueStepJob>, Ended> {
-        self.admit(name, |_| false)?;
-        let step = self.step_of(name, |names, name| names.results(name))?;
-        let _working = self.work(number, &step);
-        let options = QueueStepJobsOptions::default();
-        let mut pages = self.client.step_jobs(self.route(), self.job.reservation.id, &step, options);
-        let mut jobs = Vec::new();
-        while let Some(job) = pages.next().await {
-            let job = job.inspect_err(|error| self.job.interruptions.note_failed_fetch(&step, error));
-            jobs.push(job.map_err(|error| self.fail(Some(&step), error))?);
-        }
-        self.check().map(|()| jobs)
     }
 }
 
