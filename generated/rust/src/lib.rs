@@ -58,6 +58,8 @@ pub use crate::notice::publisher::NoticeRefusal;
 pub use crate::queue::client::QueueClient;
 pub use crate::queue::consumer::{QueueConsumer, QueueHandler};
 #[cfg(feature = "typed")]
+pub use crate::queue::flow::cancel::FlowCancelled;
+#[cfg(feature = "typed")]
 pub use crate::queue::flow::failure::{FinalError, StepFailed};
 pub use crate::queue::message::QueueMessage;
 pub use crate::queue::outbox::{Outbox, OutboxCounts, OutboxFull, OutboxInDoubt};

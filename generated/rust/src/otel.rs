@@ -33,7 +33,7 @@ impl ConnectOptions {
     ///
     /// First install a `tracing-opentelemetry` layer, the global propagator and, for metrics, the global meter
     /// provider. The client's spans then have the level INFO instead of DEBUG. An [`inject`](Self::inject) hook adds
-    /// its headers to the trace context, and an [`extract`](Self::extract) hook replaces the handler's span.
+    /// its headers to the trace context, and an [`extract`](Self::extract) hook is called inside the handler's span.
     #[must_use]
     pub fn opentelemetry(mut self) -> Self {
         let meter = global::meter("fitzwire");

@@ -56,6 +56,9 @@ impl Client {
     /// closes it at once. Keep the handles of consumers and workers meanwhile, because dropping one closes it. It logs
     /// a warning if none is running when it begins.
     ///
+    /// After the signal, flows begin no further step. Their running steps finish, and their jobs are then released to
+    /// other workers without using an attempt. A job that has an expiry or has been replaced finishes here instead.
+    ///
     /// Call it last in `main`: tokio never uninstalls a signal handler, so these signals do not terminate the process
     /// afterwards.
     ///
@@ -74,14 +77,18 @@ impl Client {
             logging::warn("waiting for a signal, but no consumer or RPC worker is running");
         }
         let result = tokio::select! {
-            biased;
-            () = signals.next() => Ok(()),
-            error = consumers.failed.wait() => Err(error),
-            error = engine.closed.wait() => Err(error),
-        };
+                   biased;
+                   () = signals.next() => {
+        consumers.note_signal();
+        Ok(())
+        }
+                   error = consumers.failed.wait() => Err(error),
+                   error = engine.closed.wait() => Err(error),
+               };
         let second_signal = async {
             if result.is_err() {
                 signals.next().await; // the first one
+                consumers.note_signal();
             }
             signals.next().await;
         };

@@ -9,6 +9,8 @@ mod errors;
 #[cfg(feature = "typed")]
 mod flow;
 #[cfg(all(feature = "typed", feature = "test-util"))]
+mod flow_lives;
+#[cfg(all(feature = "typed", feature = "test-util"))]
 mod flow_patterns;
 mod job;
 mod kv;
@@ -47,6 +49,8 @@ async fn with_client(name: Option<&str>) -> Result {
         Some("queue") => queue::run(&client).await?,
         #[cfg(feature = "typed")]
         Some("flow") => flow::run(&client).await?,
+        #[cfg(all(feature = "typed", feature = "test-util"))]
+        Some("flow_lives") => flow_lives::run(&client).await?,
         #[cfg(all(feature = "typed", feature = "test-util"))]
         Some("flow_patterns") => flow_patterns::run(&client).await?,
         Some("job") => job::run(&client).await?,

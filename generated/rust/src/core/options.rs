@@ -94,8 +94,8 @@ pub struct ConnectOptions {
     pub(crate) ca_file: Option<PathBuf>,
     pub(crate) server_name: Option<String>,
     pub(crate) client_certificate: Option<(PathBuf, PathBuf)>,
-    pub(crate) inject: Option<Inject>,
-    pub(crate) extract: Option<Extract>,
+    pub(crate) inject: Vec<Inject>,
+    pub(crate) extract: Vec<Extract>,
     pub(crate) omit_route_in_span_names: bool,
     pub(crate) instrumentation: Option<Arc<dyn Instrumentation>>,
     pub(crate) clock: Clock,
@@ -133,8 +133,8 @@ impl Default for ConnectOptions {
             ca_file: None,
             server_name: None,
             client_certificate: None,
-            inject: None,
-            extract: None,
+            inject: Vec::new(),
+            extract: Vec::new(),
             omit_route_in_span_names: false,
             instrumentation: None,
             clock: Clock::default(),
@@ -270,28 +270,33 @@ impl ConnectOptions {
         self
     }
 
-    /// Sets a function that returns headers to add to queue messages, stream records and calls, such as the W3C
+    /// Adds a function that returns headers to add to queue messages, stream records and calls, such as the W3C
     /// `traceparent`. It is called inside the span of a send, append, call or commit, and of an outbox's `put`. The
     /// caller's own headers win. If the added headers would exceed a limit, the broker does not support them, or the
     /// function panics, the request is sent without them.
+    ///
+    /// Several functions are called in the order in which they were added, and a later one's headers win.
     #[must_use]
     pub fn inject<H>(mut self, hook: impl Fn() -> H + Send + Sync + 'static) -> Self
     where
         H: IntoIterator<Item = (String, String)>,
     {
-        self.inject = Some(Arc::new(move || hook().into_iter().collect()));
+        self.inject.push(Arc::new(move || hook().into_iter().collect()));
         self
     }
 
-    /// Sets a function that turns the headers of a queue message or call into the span in which its handler runs,
-    /// instead of `fitz.queue.process` or `fitz.rpc.process`. It is called before each handler. If it panics, the
-    /// handler runs without a span.
+    /// Adds a function that turns the headers of a queue message or call into the span in which its handler runs. It is
+    /// called before each handler. If it panics, the handler runs without that span.
+    ///
+    /// Several functions are called in the order in which they were added, each inside the span of the one before it.
+    /// With the option `opentelemetry`, the first is called inside `fitz.queue.process` or `fitz.rpc.process`. Otherwise
+    /// the functions replace that span.
     #[must_use]
     pub fn extract(
         mut self,
         hook: impl Fn(&BTreeMap<String, String>) -> tracing::Span + Send + Sync + 'static,
     ) -> Self {
-        self.extract = Some(Arc::new(hook));
+        self.extract.push(Arc::new(hook));
         self
     }
 

@@ -11,7 +11,7 @@ use std::time::Duration;
 use tracing::{Instrument, Level, Span, field};
 
 use super::engine::Engine;
-use super::options::{Failure, Headers};
+use super::options::{ConnectOptions, Failure, Headers};
 use crate::base::error::{Error, chain};
 use crate::base::telemetry::TARGET;
 use crate::generated::conventions::span_rule;
@@ -48,6 +48,17 @@ pub(crate) fn error_type(error: &dyn Any) -> &'static str {
     // The program's `source` may panic.
     let find = || chain(outer?).find_map(|one| one.downcast_ref::<Error>()).map(|error| error.code().as_str());
     catch_unwind(AssertUnwindSafe(find)).ok().flatten().unwrap_or(OTHER_ERROR)
+}
+
+/// Marks a span as failed.
+pub(crate) fn record_error(span: &Span, error_type: &'static str) {
+    let record = || _ = span.record(attribute::ERROR_TYPE, error_type).record("otel.status_code", "ERROR");
+    let _ = catch_unwind(AssertUnwindSafe(record));
+}
+
+/// Makes a span, or none if a hook or subscriber panics.
+fn span_or_none(make: impl FnOnce() -> Span) -> Span {
+    catch_unwind(AssertUnwindSafe(make)).unwrap_or_else(|_| Span::none())
 }
 
 /// What a tracing system adds to the spans.
@@ -97,6 +108,8 @@ impl EventCounter {
 /// An operation or a handler that has begun.
 pub(crate) struct Traced {
     pub span: Span,
+    /// The spans around it, the innermost first, if `extract` hooks have made some.
+    outer: Vec<Span>,
     name: &'static str,
     /// The route, if metrics have it.
     route: Option<Box<str>>,
@@ -112,9 +125,15 @@ impl Engine {
     /// Begins an operation's span, unless it is background work.
     pub fn begin_operation(&self, name: &'static str, route: &str) -> Traced {
         if is_background() {
-            return Traced { span: Span::none(), name, route: self.metric_route(name, route), began: None };
+            return Traced {
+                span: Span::none(),
+                outer: Vec::new(),
+                name,
+                route: self.metric_route(name, route),
+                began: None,
+            };
         }
-        self.traced(name, route, self.span(name, route, None))
+        self.traced(name, route, self.span(name, route, None, None))
     }
 
     /// As [`operation`](Self::operation), for one that moves messages. `count` gets its span and any result, and
@@ -140,15 +159,16 @@ impl Engine {
         }
     }
 
-    /// Begins the span of a handler, which for a job has its id and attempt. A hook or subscriber that panics must not
-    /// fail the handler, which then has no span.
+    /// Begins the span of a handler, which for a job has its id and attempt, and inside it those of the `extract` hooks.
+    /// A hook or subscriber that panics must not fail the handler, which then lacks that span.
     pub fn begin_handler(&self, name: &'static str, route: &str, headers: &Headers, job: Option<(u64, u32)>) -> Traced {
-        let begin = || {
-            if let Some(hook) = &self.options.extract {
-                return hook(headers);
+        let ConnectOptions { extract, instrumentation, .. } = &self.options;
+        let own = || {
+            if instrumentation.is_none() && !extract.is_empty() {
+                return Span::none();
             }
-            let span = self.span(name, route, job);
-            if let Some(instrumentation) = &self.options.instrumentation {
+            let span = self.span(name, route, job, None);
+            if let Some(instrumentation) = instrumentation {
                 instrumentation.continue_trace(&span, headers);
                 if job.is_some() {
                     instrumentation.link(&span, headers);
@@ -156,7 +176,20 @@ impl Engine {
             }
             span
         };
-        self.traced(name, route, catch_unwind(AssertUnwindSafe(begin)).unwrap_or_else(|_| Span::none()))
+        let mut traced = self.traced(name, route, span_or_none(own));
+        for hook in extract {
+            let inner = span_or_none(|| traced.span.in_scope(|| hook(headers)));
+            if !inner.is_none() {
+                traced.outer.insert(0, std::mem::replace(&mut traced.span, inner));
+            }
+        }
+        traced
+    }
+
+    /// Returns the span for one try of the function of a flow's step. It has no metric.
+    #[cfg(feature = "typed")]
+    pub fn step_span(&self, route: &str, job: (u64, u32), step: &str, number: u32) -> Span {
+        span_or_none(|| self.span(operation::QUEUE_STEP, route, Some(job), Some((step, number))))
     }
 
     /// Records the duration and, after a failure, the `error.type`. The span closes when it is dropped.
@@ -166,8 +199,8 @@ impl Engine {
 
     fn end_moving(&self, traced: &Traced, messages: usize, error: Option<&'static str>) {
         let _ = catch_unwind(AssertUnwindSafe(|| {
-            if error.is_some() {
-                traced.span.record(attribute::ERROR_TYPE, error).record("otel.status_code", "ERROR");
+            if let Some(error) = error {
+                std::iter::once(&traced.span).chain(&traced.outer).for_each(|span| record_error(span, error));
             }
             if !traced.span.is_disabled() && span_rule(traced.name).batch {
                 traced.span.record(attribute::BATCH_COUNT, i64::try_from(messages).unwrap_or(i64::MAX));
@@ -182,7 +215,7 @@ impl Engine {
 
     fn traced(&self, name: &'static str, route: &str, span: Span) -> Traced {
         let began = self.options.instrumentation.as_ref().map(|_| self.clock().now());
-        Traced { span, name, route: self.metric_route(name, route), began }
+        Traced { span, outer: Vec::new(), name, route: self.metric_route(name, route), began }
     }
 
     /// Returns the route for an operation's metrics, which have it if the span's name does.
@@ -197,7 +230,7 @@ impl Engine {
         (&target.host, Some(i64::from(target.port)).filter(|&port| port != 0))
     }
 
-    fn span(&self, name: &'static str, route: &str, job: Option<(u64, u32)>) -> Span {
+    fn span(&self, name: &'static str, route: &str, job: Option<(u64, u32)>, step: Option<(&str, u32)>) -> Span {
         let named_route = if self.options.omit_route_in_span_names { "" } else { route };
         // The level is a part of the call site, so it cannot be a variable.
         macro_rules! span {
@@ -207,13 +240,15 @@ impl Engine {
                     $level,
                     "fitz",
                     otel.name = field::display(SpanName { operation: name, route: named_route }),
-                    otel.kind = span_rule(name).kind,
+                    otel.kind = if step.is_some() { "internal" } else { span_rule(name).kind },
                     { attribute::SYSTEM } = TELEMETRY_SYSTEM,
                     { attribute::OPERATION } = name,
                     { attribute::OPERATION_TYPE } = span_rule(name).operation_type,
                     { attribute::DESTINATION } = (!route.is_empty() && name != operation::CONNECT).then_some(route),
                     { attribute::MESSAGE_ID } = job.map(|(id, _)| field::display(id)),
                     { attribute::ATTEMPT } = job.map(|(_, attempt)| i64::from(attempt)),
+                    { attribute::STEP_NAME } = step.map(|(name, _)| name),
+                    { attribute::STEP_TRY } = step.map(|(_, number)| i64::from(number)),
                     { attribute::SERVER_ADDRESS } = self.server().0,
                     { attribute::SERVER_PORT } = self.server().1,
                     { attribute::BATCH_COUNT } = field::Empty,

@@ -69,15 +69,15 @@ pub(crate) fn add_to_record<R: Bodies, H: Header>(
 }
 
 fn injects(engine: &Engine) -> bool {
-    engine.options.inject.is_some() || engine.options.instrumentation.is_some()
+    !engine.options.inject.is_empty() || engine.options.instrumentation.is_some()
 }
 
-/// Returns the trace context and the headers of the `inject` hook, if there are any. The hook's win.
+/// Returns the trace context and the headers of the `inject` hooks, if there are any. The later ones win.
 fn injected(engine: &Engine) -> Option<Headers> {
     let ConnectOptions { inject, instrumentation, .. } = &engine.options;
     let context = instrumentation.as_ref().and_then(|one| catch_unwind(AssertUnwindSafe(|| one.context())).ok());
     let mut added = context.unwrap_or_default();
-    added.extend(inject.as_ref().and_then(|hook| catch_unwind(AssertUnwindSafe(|| hook())).ok()).unwrap_or_default());
+    added.extend(inject.iter().flat_map(|hook| catch_unwind(AssertUnwindSafe(|| hook())).unwrap_or_default()));
     added.remove(""); // the broker would reject the request
     (!added.is_empty()).then_some(added)
 }

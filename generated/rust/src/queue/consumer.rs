@@ -41,7 +41,7 @@ use crate::generated::queue::QueueTakeRequest;
 /// reservation may end, when the connection is lost earlier than that, at the consumer's timeout, when the consumer is
 /// closed, and when its job is cancelled or purged. That is logged, and never completes the message.
 ///
-/// It is also dropped, without a log line, when a flow's wait suspends its job.
+/// It is also dropped, without a log line, when a flow's wait suspends its job or the flow restarts.
 ///
 /// A handler cannot be dropped while it blocks its thread. If it blocks the whole runtime for so long that reservations
 /// are lost, the handlers that do not complete use an attempt, and the consumer raises its reservation to twice that
@@ -184,6 +184,8 @@ pub(super) enum Event {
     Overdue(u64),
     /// The jobs with these message IDs were cancelled. They may belong to another consumer.
     Recalled(Arc<[u64]>),
+    /// The jobs with these message IDs have a graceful cancel that is due. They may belong to another consumer.
+    CancelDue(Arc<[u64]>),
     /// The queue or group of the jobs with these message IDs was paused. They may belong to another consumer.
     Paused(Arc<[u64]>),
 }

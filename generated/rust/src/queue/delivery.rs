@@ -65,6 +65,8 @@ impl Delivery {
             attachment: self.files.attachment,
             holder,
             client: client.clone(),
+            #[cfg(feature = "typed")]
+            encode_body: None,
         }
     }
 }

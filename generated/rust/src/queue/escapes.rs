@@ -19,6 +19,8 @@ pub(super) enum Escape {
     Permanent,
     /// Every later run would meet the failure again.
     Stored,
+    /// It is a graceful cancel, which the job's completion finishes.
+    Cancelled,
 }
 
 /// The error of a step's function.
@@ -43,13 +45,19 @@ impl Escapes {
     /// Returns the dead letter's reason, if the outermost failure in a handler's reason calls for one.
     pub fn dead_letter(&self, reason: &str) -> Option<String> {
         match self.outermost(reason)?.0 {
-            Escape::Transient => None,
+            Escape::Transient | Escape::Cancelled => None,
             Escape::Permanent => Some(reason.to_owned()),
             Escape::Stored => {
                 let advice = format!(". {FLOW_STORED_FAILURE_MESSAGE}");
                 Some(format!("{}{advice}", cut_text(reason, QUEUE_REASON_BYTES_MAX - advice.len() as u64)))
             }
         }
+    }
+
+    /// Whether the outermost failure in a handler's reason is a graceful cancel. It asks for the reason only if it may be.
+    pub fn is_cancellation(&self, reason: impl FnOnce() -> String) -> bool {
+        let was_cancelled = lock(&self.0).iter().any(|(_, escape, _)| matches!(escape, Escape::Cancelled));
+        was_cancelled && matches!(self.outermost(&reason()), Some((Escape::Cancelled, _)))
     }
 
     fn outermost(&self, reason: &str) -> Option<(Escape, Option<Original>)> {

@@ -3,7 +3,8 @@
 //! Fixes the outcome of a delivery whose flow cannot continue, whatever its handler returns.
 //!
 //! After an interrupted step the job runs again without using an attempt. After a call that the flow rejects it
-//! becomes a dead letter. After a divergence from its journal the broker delays it.
+//! becomes a dead letter. After a divergence from its journal the broker delays it. A job that a
+//! stopping worker hands over is released.
 
 use std::sync::{Mutex, OnceLock};
 
@@ -60,11 +61,13 @@ struct State {
     rejected_call: Option<Error>,
     /// How the run differs from its journal. That has fixed the delivery's outcome.
     diverged: Option<Diverged>,
+    /// The error with which a hand-over has ended the flow. That has fixed the delivery's outcome.
+    handed_over: Option<Error>,
 }
 
 impl State {
     fn is_fixed(&self) -> bool {
-        self.fixed_by.is_some() || self.rejected_call.is_some() || self.diverged.is_some()
+        self.fixed_by.is_some() || self.rejected_call.is_some() || self.diverged.is_some() || self.handed_over.is_some()
     }
 }
 
@@ -78,6 +81,7 @@ impl Interruptions {
     pub fn check_unfixed(&self) -> Result<(), Error> {
         let state = lock(&self.state);
         state.rejected_call.clone().map_or(Ok(()), Err)?;
+        state.handed_over.clone().map_or(Ok(()), Err)?;
         state.diverged.as_ref().map_or(Ok(()), |diverged| Err(diverged.error.clone()))?;
         state.fixed_by.as_ref().map_or(Ok(()), |(step, cause)| Err(rejection(step, cause)))
     }
@@ -116,6 +120,19 @@ impl Interruptions {
         if !state.is_fixed() {
             state.rejected_call = Some(error);
         }
+    }
+
+    /// Fixes the outcome as a release, unless it is fixed.
+    #[cfg(feature = "typed")]
+    pub fn hand_over(&self, cause: Error) {
+        let mut state = lock(&self.state);
+        if !state.is_fixed() {
+            state.handed_over = Some(cause);
+        }
+    }
+
+    pub fn is_handed_over(&self) -> bool {
+        lock(&self.state).handed_over.is_some()
     }
 
     /// Sets the function that says how the run lags behind its journal.

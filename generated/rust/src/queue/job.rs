@@ -101,6 +101,12 @@ struct State {
     committing: bool,
     /// The broker has announced that the job was cancelled.
     recalled: bool,
+    /// The job has a graceful cancel, which its flow's running steps have to follow.
+    #[cfg_attr(not(feature = "typed"), allow(dead_code, reason = "only a flow has steps"))]
+    is_cancel_due: bool,
+    /// When the handler started, or its flow last stayed through a wait, which counts as a new delivery.
+    #[cfg(feature = "typed")]
+    delivered: Duration,
     /// The large body that has yet to be fetched. Until then the job has not run.
     unfetched: Option<Attachment>,
     returned: bool,
@@ -154,6 +160,9 @@ impl Job {
                 kept: false,
                 committing: false,
                 recalled: false,
+                is_cancel_due: false,
+                #[cfg(feature = "typed")]
+                delivered: now,
                 unfetched: delivery.large_body(),
                 returned: false,
                 handler: None,
@@ -184,7 +193,10 @@ impl Job {
             if let Some(body) = unfetched {
                 message.body = Box::pin(self.fetch(body)).await?;
             }
-            let result = own_key::call(handler, message).await;
+            let result = own_key::call(handler, message).await.or_else(|error| {
+                let reason = || Failed::error(&*error, &self.escapes, false).reason;
+                if self.escapes.is_cancellation(reason) { Ok(()) } else { Err(error) }
+            });
             if self.wait_state() != WaitState::Idle {
                 // A wait, perhaps in another task, decides the outcome. If it ends the delivery, this is cancelled.
                 Box::pin(self.until(|state| state.wait == WaitState::Idle)).await;
@@ -200,7 +212,7 @@ impl Job {
             () = cancelled => None, // first, so that the handler never resumes without its reservation
             handled = caught_panic(handle).instrument(traced.span.clone()) => Some(handled.map_err(Panic::caught)),
         };
-        if self.wait_state() == WaitState::Suspended {
+        if self.wait_state() == WaitState::Suspended || self.release_if_handed_over() {
             self.engine().end_span(&traced, None);
             return;
         }
@@ -260,6 +272,15 @@ impl Job {
             },
             (None, None) => self.interrupt(LOST),
         }
+    }
+
+    /// Releases the job if its flow has handed it over, and returns whether it has.
+    fn release_if_handed_over(&self) -> bool {
+        let is_handed_over = self.interruptions.is_handed_over();
+        if is_handed_over {
+            self.conclude(Verdict::RELEASE, &[Stage::Open], Stage::Abandoned, None);
+        }
+        is_handed_over
     }
 
     fn succeed(&self, completion: Verdict) {
@@ -342,7 +363,7 @@ impl Job {
                 consumer.log.always(HANDLER_FAILED.of(&held.route).job(held.id, held.attempt).error(reason));
             }
         };
-        self.engine().spawn(report, move || _ = &running);
+        self.engine().spawn(report.in_current_span(), move || _ = &running);
         Some(Code::RequestCancelled)
     }
 
@@ -680,6 +701,42 @@ impl Job {
         lock(&self.state).recalled = true;
         self.changed.notify_waiters();
         self.wake();
+    }
+
+    pub(super) fn note_cancel_due(&self) {
+        let was_due = std::mem::replace(&mut lock(&self.state).is_cancel_due, true);
+        if !was_due {
+            self.changed.notify_waiters();
+        }
+    }
+
+    #[cfg(feature = "typed")]
+    pub(super) fn is_cancel_due(&self) -> bool {
+        lock(&self.state).is_cancel_due
+    }
+
+    /// Waits until the job has a graceful cancel that is due.
+    #[cfg(feature = "typed")]
+    pub(super) async fn cancel_due(&self) {
+        self.until(|state| state.is_cancel_due).await;
+    }
+
+    /// Starts the handler's timeout and the run's age again, because its flow has stayed through a wait.
+    #[cfg(feature = "typed")]
+    pub(super) fn note_stay(&self) {
+        let now = self.engine().clock().now();
+        let mut state = lock(&self.state);
+        state.delivered = now;
+        state.times_out = self.consumer.times_out(now);
+    }
+
+    #[cfg(feature = "typed")]
+    pub(super) fn delivered(&self) -> Duration {
+        lock(&self.state).delivered
+    }
+
+    pub(super) fn times_out(&self) -> Duration {
+        lock(&self.state).times_out
     }
 
     /// Waits until the handler may start, and returns when it times out.

@@ -71,7 +71,15 @@ pub struct QueueMessage {
     pub attachment: Option<Attachment>,
     pub(super) holder: Holder,
     pub(super) client: QueueClient,
+    /// The codec of the typed handle that consumes the job, with which a flow's restart encodes the next body.
+    #[cfg(feature = "typed")]
+    pub(crate) encode_body: Option<EncodeBody>,
 }
+
+/// Encodes a job, or fails if it has another type than its handle.
+#[cfg(feature = "typed")]
+pub(crate) type EncodeBody =
+    Arc<dyn Fn(&dyn std::any::Any) -> Result<Vec<u8>, crate::core::options::Failure> + Send + Sync>;
 
 /// Who renews a message's reservation and sends its outcome.
 #[derive(Clone)]

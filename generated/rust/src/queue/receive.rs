@@ -193,6 +193,13 @@ impl Receive {
             Event::Returned(number) => self.running.remove(number),
             Event::Overdue(number) => self.running.mark_overdue(number),
             Event::Recalled(ids) => self.recall(&ids.iter().copied().collect()),
+            Event::CancelDue(ids) => {
+                self.running
+                    .jobs()
+                    .filter(|job| ids.contains(&job.reservation.id))
+                    .for_each(|job| job.note_cancel_due());
+                self.release_if(|message| ids.contains(&message.id));
+            }
             Event::Paused(ids) => self.release_if(|message| ids.contains(&message.id)),
         }
     }

@@ -111,12 +111,15 @@ async fn pulse(job: &Job) {
 
 /// Cancels a handler at its timeout, and stops waiting for one that blocks its thread.
 async fn limit(job: &Job) {
-    let times_out = job.may_start().await;
+    let mut times_out = job.may_start().await;
     if times_out == Duration::MAX {
         return;
     }
     let clock = job.engine().clock();
-    clock.sleep_until(times_out).await;
+    while clock.now() < times_out {
+        clock.sleep_until(times_out).await;
+        times_out = job.times_out(); // a flow's stay starts it again
+    }
     job.wake();
     // The grace counts from now: after a stall, the handler has had no chance to be dropped yet.
     clock.sleep(QUEUE_TIMEOUT_GRACE).await;

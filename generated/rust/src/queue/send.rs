@@ -56,7 +56,7 @@ impl Enqueue for QueueEnqueueBatchRequest {
     }
 }
 
-fn is_lost(error: &Error) -> bool {
+pub(super) fn is_lost(error: &Error) -> bool {
     matches!(error.code(), Code::ConnLost | Code::ConnGoaway)
 }
 

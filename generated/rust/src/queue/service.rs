@@ -2,6 +2,7 @@
 
 //! What the consumers and subscriptions of queues share in a client.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
 use tokio::sync::watch;
@@ -27,12 +28,29 @@ pub(crate) struct Consumers {
     pub failed: Once<Error>,
     /// Happens when the client begins to drain, so that its consumers stop.
     pub draining: Once<()>,
+    /// The process has got a signal to stop, so flows are handed over between their steps.
+    stopping: AtomicBool,
     started: Mutex<Vec<Weak<Consumer>>>,
 }
 
 impl Consumers {
     pub fn new() -> Self {
-        Self { running: watch::Sender::new(()), failed: Once::new(), draining: Once::new(), started: Mutex::default() }
+        Self {
+            running: watch::Sender::new(()),
+            failed: Once::new(),
+            draining: Once::new(),
+            stopping: AtomicBool::new(false),
+            started: Mutex::default(),
+        }
+    }
+
+    pub fn note_signal(&self) {
+        self.stopping.store(true, Ordering::Relaxed);
+    }
+
+    #[cfg(feature = "typed")]
+    pub fn is_stopping(&self) -> bool {
+        self.stopping.load(Ordering::Relaxed)
     }
 
     pub(super) fn add(&self, consumer: &Arc<Consumer>) {
@@ -52,10 +70,14 @@ impl Service for Consumers {
         &[QueueRecall::TYPE]
     }
 
-    /// Tells every consumer which jobs were cancelled or paused.
+    /// Tells every consumer which jobs were cancelled or paused.
     fn received(&self, _: &Arc<Session>, _: &mut State, _: u16, value: &[u8]) -> Result<Then, Error> {
         let recall = decode::<QueueRecall>(value)?;
-        let event = if recall.paused == Some(true) { Event::Paused } else { Event::Recalled };
+        let event = match (recall.paused, recall.graceful) {
+            (Some(true), _) => Event::Paused,
+            (_, Some(true)) => Event::CancelDue,
+            _ => Event::Recalled,
+        };
         let ids: Arc<[u64]> = recall.message_ids.into();
         let consumers: Vec<_> = lock(&self.started).iter().filter_map(Weak::upgrade).collect();
         Ok(vec![Box::new(move || {

@@ -3,6 +3,7 @@
 //! Drives a flow through its sleeps, timeouts and signals in a moment.
 
 use std::collections::BTreeSet;
+use std::ops::ControlFlow::{self, Break, Continue};
 use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
@@ -16,6 +17,7 @@ use crate::generated::methods::{
     QueueGetOptions, QueueJobRecord, QueueJobState, QueueRescheduleOptions, QueueSignalOptions, QueueStep,
     QueueStepJobsOptions, QueueStepState, QueueStepsOptions, QueueWaitOptions,
 };
+use crate::generated::session::capability::FLOW_JOURNAL;
 use crate::queue::client::QueueClient;
 
 /// The options of [`run_flow`].
@@ -24,12 +26,13 @@ pub struct RunFlowOptions {
     /// Each name with its value as JSON, or with the reason why that does not encode.
     signals: Vec<(String, Result<Vec<u8>, String>)>,
     until: Option<String>,
+    advance: Option<Duration>,
     timeout: Duration,
 }
 
 impl Default for RunFlowOptions {
     fn default() -> Self {
-        Self { signals: Vec::new(), until: None, timeout: FLOW_TEST_TIMEOUT }
+        Self { signals: Vec::new(), until: None, advance: None, timeout: FLOW_TEST_TIMEOUT }
     }
 }
 
@@ -50,6 +53,13 @@ impl RunFlowOptions {
         Self { until: Some(step.into()), ..self }
     }
 
+    /// Returns instead of skipping more than this time of the job's waits and delays in all, and when the job waits
+    /// without a timeout for a signal that was not given. It is for a flow that never ends. By default there is no limit.
+    #[must_use]
+    pub fn advance(self, advance: Duration) -> Self {
+        Self { advance: Some(advance), ..self }
+    }
+
     /// How long the flow may take in real time. The default is 30 seconds (`flow_test_timeout`).
     #[must_use]
     pub fn timeout(self, timeout: Duration) -> Self {
@@ -63,6 +73,7 @@ impl RunFlowOptions {
 /// It skips the delays, backoffs and sleeps of the job and its children. A wait gets the next of the given signals with
 /// its name. Without one it times out, unless it waits for unfinished children. Times below 250 ms
 /// (`flow_test_skip_min`) pass in real time. A job that has already diverged from its earlier runs gets one more run.
+/// What it skips moves the [job's clock](crate::Flow::now), and it follows a job through its restarts.
 ///
 /// # Errors
 ///
@@ -76,9 +87,12 @@ pub async fn run_flow(
     id: u64,
     options: RunFlowOptions,
 ) -> Result<QueueJobRecord, Error> {
-    let (route, RunFlowOptions { signals, until, timeout }) = (route.as_ref(), options);
+    let (route, RunFlowOptions { signals, until, advance, timeout }) = (route.as_ref(), options);
     let mut runner = Runner {
         queue: client.queue(),
+        id,
+        time_left: advance,
+        has_clock: client.queue().0.engine().can_send(0, FLOW_JOURNAL),
         signals: Vec::new(),
         seen: Vec::new(),
         known: BTreeSet::new(),
@@ -107,8 +121,17 @@ pub async fn run_flow(
     Err(failure(Code::RequestTimeout, format!("the flow has not ended after {timeout:?}: {}", jobs.join("; "))))
 }
 
+/// The routes and IDs of the jobs to look at next, or a break if the run is over.
+type Next = ControlFlow<(), Vec<(String, u64)>>;
+
 struct Runner<'a> {
     queue: &'a QueueClient,
+    /// The ID of the flow's own job.
+    id: u64,
+    /// How much of that job's time may yet be skipped, with the option `advance`.
+    time_left: Option<Duration>,
+    /// Whether the broker gives jobs a clock.
+    has_clock: bool,
     /// The signals that have yet to be sent.
     signals: Vec<(String, Vec<u8>)>,
     /// Describes the jobs of the last complete round, beginning with the flow's own.
@@ -130,7 +153,7 @@ impl Runner<'_> {
         (!unused.is_empty()).then(|| format!("the signals {unused:?} were not used: the flow waited for {awaited:?}"))
     }
 
-    /// Advances a job and its children in rounds. It returns only when the job waits for the step `until`.
+    /// Advances a job and its children in rounds. It returns only at the step `until`, or at the limit of `advance`.
     async fn drive(&mut self, route: &str, id: u64, until: Option<&str>) -> Result<QueueJobRecord, Error> {
         loop {
             let (mut jobs, mut seen) = (vec![(route.to_owned(), id)], Vec::new());
@@ -144,7 +167,9 @@ impl Runner<'_> {
                 }
                 seen.push(describe(&route, &job));
                 match self.advance(&route, &job).await {
-                    Ok(children) => jobs.extend(children),
+                    Ok(Continue(children)) => jobs.extend(children),
+                    // The record may be older than the wait, which can have the same name after a restart.
+                    Ok(Break(())) => return self.queue.get(&route, id, QueueGetOptions::default()).await,
                     // The job has continued since it was read.
                     Err(error) if matches!(error.code(), Code::QueueMessageNotFound | Code::QueueMessageNotWaiting) => {
                     }
@@ -156,28 +181,43 @@ impl Runner<'_> {
         }
     }
 
+    /// Ends a job's delay or wait, which would last until a time. It breaks instead if that exceeds `advance`.
+    async fn skip(&mut self, route: &str, id: u64, until: Option<SystemTime>, is_wait: bool) -> Result<Next, Error> {
+        let skipped = until.and_then(|until| until.duration_since(SystemTime::now()).ok()).unwrap_or_default();
+        let counts = id == self.id;
+        if counts && self.time_left.is_some_and(|left| skipped > left) {
+            return Ok(Break(()));
+        }
+        let options = QueueRescheduleOptions::default().end_wait(is_wait).advance_clock(self.has_clock);
+        self.queue.reschedule(route, id, options).await?;
+        if counts {
+            self.time_left = self.time_left.map(|left| left.saturating_sub(skipped));
+        }
+        Ok(Continue(Vec::new()))
+    }
+
     /// Ends what a job waits for, or returns the unfinished jobs that it waits for.
-    async fn advance(&mut self, route: &str, job: &QueueJobRecord) -> Result<Vec<(String, u64)>, Error> {
+    async fn advance(&mut self, route: &str, job: &QueueJobRecord) -> Result<Next, Error> {
         let is_delayed = job.state == QueueJobState::Delayed;
         let has_diverged = is_delayed && job.waits.iter().any(|wait| wait.cause == "diverged");
         if !self.known.insert((route.to_owned(), job.id)) && has_diverged {
             return Err(failure(Code::ConfigInvalid, format!("job {} of {route}: {}", job.id, job.last_error)));
         }
         if has_diverged || is_delayed && is_far(job.ready_at) {
-            self.queue.reschedule(route, job.id, QueueRescheduleOptions::default()).await?;
+            return self.skip(route, job.id, job.ready_at, false).await;
         }
         if job.state != QueueJobState::Blocked || job.awaited_step.is_empty() {
-            return Ok(Vec::new());
+            return Ok(Continue(Vec::new()));
         }
-        let steps = collect(self.queue.steps(route, job.id, QueueStepsOptions::default())).await?;
+        let steps = collect(self.queue.steps(route, job.id, QueueStepsOptions::default().omit_values(true))).await?;
         let is_open = |step: &QueueStep| step.state == QueueStepState::Open;
         let Some(awaited) = steps.iter().find(|step| step.name == job.awaited_step && is_open(step)) else {
-            return Ok(Vec::new());
+            return Ok(Continue(Vec::new()));
         };
         let names = if awaited.any.is_empty() { std::slice::from_ref(&awaited.name) } else { &awaited.any };
         let named: Vec<_> = steps.iter().filter(|step| names.contains(&step.name)).collect();
         if !named.iter().copied().all(is_open) {
-            return Ok(Vec::new()); // the broker is about to wake it
+            return Ok(Continue(Vec::new())); // the broker is about to wake it
         }
         let sends: Vec<_> = named.into_iter().filter(|step| step.jobs > 0).map(|step| &step.name).collect();
         let others: Vec<_> = names.iter().filter(|step| !sends.contains(step)).collect();
@@ -186,18 +226,21 @@ impl Runner<'_> {
         if let Some(index) = self.signals.iter().position(|(name, _)| takes(name)) {
             let (name, value) = self.signals.remove(index);
             self.queue.signal(route, job.id, name, value, QueueSignalOptions::default()).await?;
-            return Ok(Vec::new());
+            return Ok(Continue(Vec::new()));
         }
         self.unanswered |= !others.is_empty();
         if sends.is_empty() && is_far(awaited.deadline) {
-            self.queue.reschedule(route, job.id, QueueRescheduleOptions::default().end_wait(true)).await?;
+            return self.skip(route, job.id, awaited.deadline, true).await;
+        }
+        if sends.is_empty() && awaited.deadline.is_none() && job.id == self.id && self.time_left.is_some() {
+            return Ok(Break(()));
         }
         let mut children = Vec::new();
         for step in sends {
             let jobs = collect(self.queue.step_jobs(route, job.id, step, QueueStepJobsOptions::default())).await?;
             children.extend(jobs.into_iter().filter(|job| is_unfinished(job.state)).map(|job| (job.route, job.id)));
         }
-        Ok(children)
+        Ok(Continue(children))
     }
 }
 

@@ -2,12 +2,14 @@
 
 //! The interface of codecs, and their errors.
 
+use std::any::type_name;
 use std::fmt::Display;
 use std::sync::Arc;
 
 use crate::base::error::{Error, failure, with_causes};
 use crate::core::options::Failure;
 use crate::generated::errors::Code;
+use crate::queue::message::EncodeBody;
 
 /// Turns values into bytes and back. An error's message and causes become the message of `payload.invalid`, which may
 /// be logged or stored with a dead letter, so they should name the field and not quote its value.
@@ -56,6 +58,15 @@ impl<T: 'static> Payload<T> {
 
     pub fn encode(&self, operation: &'static str, subject: impl Display, value: &T) -> Result<Vec<u8>, Error> {
         self.codec.encode(value).map_err(|problem| invalid_payload(subject, problem).named(operation, &self.route))
+    }
+
+    /// Returns the codec as a function that takes values of any type.
+    pub fn body_encoder(&self) -> EncodeBody {
+        let codec = Arc::clone(&self.codec);
+        Arc::new(move |value| match value.downcast_ref() {
+            Some(value) => codec.encode(value),
+            None => Err(format!("the queue's jobs have the type {}", type_name::<T>()).into()),
+        })
     }
 
     /// Decodes a body from a route, which differs from the handle's if that is a selector.

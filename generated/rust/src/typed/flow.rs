@@ -3,23 +3,27 @@
 //! The public API of a flow's scope, which gives its values their types.
 
 use std::fmt::{self, Display};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::codec::{Codec, invalid_payload, step_subject};
-use super::flow_value::{decode, encode};
+use super::flow_value::{decode, encode, encode_body};
 use super::queue::StepJob;
-use crate::base::error::Error;
+use crate::base::error::{Error, with_causes};
+use crate::core::method::decode_instant;
 use crate::core::options::Failure;
 use crate::generated::methods::{QueueJobState, QueueParent};
 use crate::generated::names::operation::QUEUE_PROCESS;
 use crate::generated::options::StepOptions;
+use crate::queue::flow::cancel::FlowCancelled;
 use crate::queue::flow::failure::StepFailed;
+use crate::queue::flow::restart::RESTART;
 use crate::queue::flow::scope::{Ended, Scope};
 use crate::queue::flow::step::Encode;
-use crate::queue::message::QueueMessage;
+use crate::queue::flow::wait::Limit;
+use crate::queue::message::{EncodeBody, QueueMessage};
 
 type Decode<'a, T> = &'a (dyn Fn(&[u8]) -> Result<T, Failure> + Sync);
 
@@ -50,6 +54,9 @@ impl QueueMessage {
     /// has failed an attempt. It becomes a dead letter instead if the error was final, the step has used its own
     /// `attempts`, or the flow has acted on the failure.
     ///
+    /// After a graceful cancel outside any [`cancellable`](Flow::cancellable), the code is dropped and this fails with
+    /// `queue.job_cancelled`. If the handler fails with that error or succeeds, the job ends as cancelled.
+    ///
     /// Any other trouble *ends* the scope. No call returns any more, running steps get 30 seconds
     /// (`queue_failure_join_max`) to store their values, the code is dropped, and this fails with the cause:
     ///
@@ -61,20 +68,23 @@ impl QueueMessage {
     ///   renamed. No new function has begun. The job is delayed without using an attempt, until a rollback or a handler
     ///   with [`patched`](Flow::patched), [`added`](StepOptions::added) or [`removed`](Flow::removed) continues it. If
     ///   the code has failed before such a call, this fails with the code's own error, and the job is delayed too.
+    /// - `job.suspended` if a [stopping worker](crate::Client::run_until_signal) hands the job over. Running steps then
+    ///   get an hour (`queue_wait_join_max`), and the job is released, whatever the handler returns.
     /// - `payload.invalid` for a stored value that does not decode, `handle.stale` for a call after the delivery has
     ///   an outcome, or another error of a request.
     ///
     /// Before any code runs: `config.invalid` for a message of `receive` or a second flow.
     pub async fn flow<T, E: From<Error>>(&self, code: impl AsyncFnOnce(&Flow) -> Result<T, E>) -> Result<T, E> {
-        let flow = Flow(Box::pin(Scope::open(self)).await?);
-        flow.0.run(Box::pin(code(&flow))).await
+        let flow = Flow { scope: Box::pin(Scope::open(self)).await?, encode_body: self.encode_body.clone() };
+        flow.scope.run(Box::pin(code(&flow))).await
     }
 }
 
 /// The steps and waits of a job, inside [`QueueMessage::flow`].
 ///
 /// Only a step can fail, and only because its function has. A suspension drops the handler, and an outage drops the
-/// flow's code, so neither can start a compensation.
+/// flow's code, so neither can start a compensation. A graceful cancel drops the code inside
+/// [`cancellable`](Self::cancellable), which then lets the flow clean up.
 ///
 /// A call begins when it is first polled. The second use of a name is the step `name#2`, so loops need no counter.
 /// Steps may run concurrently under different names, as in `try_join!`, and a `select!` of steps has the same winner in
@@ -94,11 +104,14 @@ impl QueueMessage {
 ///
 /// A value has at most 16 MiB (`queue_value_bytes_max`). One above 16 KiB (`queue_result_bytes_max`) travels as a
 /// file that every later run fetches again.
-pub struct Flow(Scope);
+pub struct Flow {
+    scope: Scope,
+    encode_body: Option<EncodeBody>,
+}
 
 impl fmt::Debug for Flow {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Flow").field(&self.0.route()).finish()
+        f.debug_tuple("Flow").field(&self.scope.route()).finish()
     }
 }
 
@@ -141,7 +154,8 @@ impl Flow {
         self.step_with(name, run, StepOptions::default()).await
     }
 
-    /// Is [`step`](Self::step) with its own number of tries, a timeout for each, or the option `added`.
+    /// Is [`step`](Self::step) with its own number of tries, a timeout for each, or the options `added` and
+    /// `shield`.
     ///
     /// # Errors
     ///
@@ -186,22 +200,23 @@ impl Flow {
         F: Future<Output = Result<R, Error>>,
     {
         let name = name.as_ref();
-        Ended::or_pending(self.0.attend(|number| Box::pin(self.0.send(number, name, run)))).await;
+        Ended::or_pending(self.scope.attend(|number| Box::pin(self.scope.send(number, name, run)))).await;
     }
 
     /// Returns the next [signal](crate::QueueClient::signal) with a name, or after a [`send`](Self::send) with that
     /// name, returns once its children have ended. It returns None after the timeout, which counts from the first run
-    /// that reaches this call, is rounded up to milliseconds and is at most a year.
+    /// that reaches this call, is rounded up to milliseconds and is at most 100 years (`queue_flow_wait_ms_max`).
     ///
     /// Until then the job is suspended: the handler is dropped, frees its slot, and gets back its used attempts.
     /// Running steps finish first, for at most an hour (`queue_wait_join_max`). A wait cannot be raced or dropped, so
-    /// use its timeout or [`first`](Self::first).
+    /// use its timeout or [`first`](Self::first). A flow with many steps may instead stay in its worker through a short
+    /// wait, which saves a replay and starts the worker's timeout again.
     pub async fn wait<T: DeserializeOwned + 'static>(
         &self,
         name: impl AsRef<str>,
         timeout: Option<Duration>,
     ) -> Option<FlowSignal<T>> {
-        self.wait_as(name.as_ref(), timeout, &decode).await
+        self.wait_as(name.as_ref(), Limit::Timeout(timeout), &decode).await
     }
 
     /// Is [`wait`](Self::wait) with another codec than JSON.
@@ -211,12 +226,37 @@ impl Flow {
         codec: impl Codec<T>,
         timeout: Option<Duration>,
     ) -> Option<FlowSignal<T>> {
-        self.wait_as(name.as_ref(), timeout, &|stored| codec.decode(stored)).await
+        self.wait_as(name.as_ref(), Limit::Timeout(timeout), &|stored| codec.decode(stored)).await
+    }
+
+    /// Is [`wait`](Self::wait) with a timeout that ends at a time on the [job's clock](Self::now). A time in the past
+    /// ends it at once.
+    pub async fn wait_until<T: DeserializeOwned + 'static>(
+        &self,
+        name: impl AsRef<str>,
+        until: SystemTime,
+    ) -> Option<FlowSignal<T>> {
+        self.wait_as(name.as_ref(), Limit::Until(until), &decode).await
+    }
+
+    /// Is [`wait_until`](Self::wait_until) with another codec than JSON.
+    pub async fn wait_until_with_codec<T>(
+        &self,
+        name: impl AsRef<str>,
+        codec: impl Codec<T>,
+        until: SystemTime,
+    ) -> Option<FlowSignal<T>> {
+        self.wait_as(name.as_ref(), Limit::Until(until), &|stored| codec.decode(stored)).await
     }
 
     /// Suspends the job for a time, as [`wait`](Self::wait) does. A signal with the name wakes it early.
     pub async fn sleep(&self, name: impl AsRef<str>, duration: Duration) {
         self.wait::<()>(name, Some(duration)).await;
+    }
+
+    /// Is [`sleep`](Self::sleep) until a time on the [job's clock](Self::now). A time in the past ends it at once.
+    pub async fn sleep_until(&self, name: impl AsRef<str>, time: SystemTime) {
+        self.wait_until::<()>(name, time).await;
     }
 
     /// Is [`wait`](Self::wait) for whichever of several signals or sends is done first. The others remain for later
@@ -226,7 +266,7 @@ impl Flow {
         names: &[impl AsRef<str>],
         timeout: Option<Duration>,
     ) -> Option<FlowSignal<T>> {
-        self.first_as(owned(names), timeout, &decode).await
+        self.first_as(owned(names), Limit::Timeout(timeout), &decode).await
     }
 
     /// Is [`first`](Self::first) with another codec than JSON.
@@ -236,7 +276,82 @@ impl Flow {
         codec: impl Codec<T>,
         timeout: Option<Duration>,
     ) -> Option<FlowSignal<T>> {
-        self.first_as(owned(names), timeout, &|stored| codec.decode(stored)).await
+        self.first_as(owned(names), Limit::Timeout(timeout), &|stored| codec.decode(stored)).await
+    }
+
+    /// Is [`first`](Self::first) with a timeout that ends at a time on the [job's clock](Self::now).
+    pub async fn first_until<T: DeserializeOwned + 'static>(
+        &self,
+        names: &[impl AsRef<str>],
+        until: SystemTime,
+    ) -> Option<FlowSignal<T>> {
+        self.first_as(owned(names), Limit::Until(until), &decode).await
+    }
+
+    /// Is [`first_until`](Self::first_until) with another codec than JSON.
+    pub async fn first_until_with_codec<T>(
+        &self,
+        names: &[impl AsRef<str>],
+        codec: impl Codec<T>,
+        until: SystemTime,
+    ) -> Option<FlowSignal<T>> {
+        self.first_as(owned(names), Limit::Until(until), &|stored| codec.decode(stored)).await
+    }
+
+    /// Returns the time on the job's clock when a run first made this call, in whole milliseconds. That clock is the
+    /// broker's time plus what a test has skipped. The time is stored as the step `clock:now`, so every run gets the
+    /// same. A graceful cancel does not end this call.
+    pub async fn now(&self) -> SystemTime {
+        Ended::or_pending(Box::pin(async {
+            let stored = self.scope.attend(|number| Box::pin(self.scope.now(number))).await?;
+            self.decoded(step_subject(&stored.step), decode(&stored.value)).map(decode_instant)
+        }))
+        .await
+    }
+
+    /// Lets the flow begin again with a new body and without its steps, so that it can live for ever. It never returns:
+    /// running steps finish first, as before a [`wait`](Self::wait), and the handler is then dropped.
+    ///
+    /// The job keeps its ID, headers, unique key, clock and the signals that it has not taken, and gets back its used
+    /// attempts. It becomes a dead letter instead if one of its children is unfinished or a dead letter.
+    ///
+    /// If a [typed handle](super::Queue) consumes the job, the body must have the type of that handle's jobs, and its
+    /// codec encodes it. Otherwise bytes and strings stay as they are, and any other value is JSON. The encoded body must
+    /// fit one request, which has at most 64 KiB.
+    pub async fn restart<T: Serialize + 'static>(&self, body: T) -> ! {
+        let encoded = self.encode_body.as_ref().map_or_else(|| encode_body(&body), |encode| encode(&body));
+        self.restart_as(encoded).await
+    }
+
+    /// Is [`restart`](Self::restart) with a given codec, for a body that does not implement `Serialize`.
+    pub async fn restart_with_codec<T>(&self, codec: impl Codec<T>, body: T) -> ! {
+        let encoded = codec.encode(&body);
+        self.restart_as(encoded).await
+    }
+
+    /// Runs a part of the flow that a graceful cancel may end, and returns its output. The clean-up follows this call.
+    ///
+    /// A graceful cancel drops the functions of running steps, and ends the current or next step, send or wait. That
+    /// call does not return. Instead, the code inside the nearest `cancellable` is dropped, and later calls run
+    /// normally. A step with the option [`shield`](StepOptions::shield) is never cancelled, and finishes first.
+    ///
+    /// ```no_run
+    /// # use fitzwire::{Flow, StepOptions};
+    /// # async fn think() -> std::io::Result<()> { Ok(()) }
+    /// # async fn close() -> std::io::Result<()> { Ok(()) }
+    /// # async fn agent(flow: &Flow) -> anyhow::Result<()> {
+    /// let outcome = flow.cancellable(flow.step("think", think)).await;
+    /// flow.step_with("close", close, StepOptions::default().shield(true)).await?;
+    /// outcome??;
+    /// # Ok(()) }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// A call of the code was cancelled, in this run or an earlier one. The job then ends as cancelled, whether its
+    /// handler succeeds or fails with this error.
+    pub async fn cancellable<T>(&self, code: impl Future<Output = T>) -> Result<T, FlowCancelled> {
+        self.scope.cancellable(code).await
     }
 
     /// Returns the children of the last [`send`](Self::send) with a name, in the order of sending, with their states
@@ -265,7 +380,7 @@ impl Flow {
     pub async fn patched(&self, name: impl AsRef<str>) -> bool {
         let name = name.as_ref();
         Ended::or_pending(Box::pin(async {
-            let stored = self.0.attend(|number| Box::pin(self.0.patched(number, name))).await?;
+            let stored = self.scope.attend(|number| Box::pin(self.scope.patched(number, name))).await?;
             self.decoded(step_subject(&stored.step), decode(&stored.value))
         }))
         .await
@@ -279,7 +394,7 @@ impl Flow {
     /// and the smallest of its names. Do not wait for the name afterwards, because the removed call would get the
     /// signal.
     pub fn removed(&self, name: impl AsRef<str>) {
-        let _ = self.0.removed(name.as_ref()); // an invalid call has ended the scope, which reports it
+        let _ = self.scope.removed(name.as_ref()); // an invalid call has ended the scope, which reports it
     }
 
     async fn step_as<T, E: Into<Failure> + 'static, F: Future<Output = Result<T, E>>>(
@@ -291,7 +406,7 @@ impl Flow {
         decode: Decode<'_, T>,
     ) -> Result<T, StepFailed> {
         Ended::or_pending(Box::pin(async {
-            match self.0.attend(|number| Box::pin(self.0.step(number, name, run, encode, options))).await? {
+            match self.scope.attend(|number| Box::pin(self.scope.step(number, name, run, encode, options))).await? {
                 Ok(stored) => self.decoded(step_subject(&stored.step), decode(&stored.value)).map(Ok),
                 Err(failed) => Ok(Err(failed)),
             }
@@ -299,23 +414,29 @@ impl Flow {
         .await
     }
 
-    async fn wait_as<T>(&self, name: &str, timeout: Option<Duration>, decode: Decode<'_, T>) -> Option<FlowSignal<T>> {
+    async fn restart_as(&self, body: Result<Vec<u8>, Failure>) -> ! {
+        let _ended = match body {
+            Ok(body) => Box::pin(self.scope.restart(body)).await,
+            Err(problem) => {
+                let problem = with_causes(&*problem);
+                Err(self.scope.reject(Some(RESTART), format_args!("has a body that cannot be stored: {problem}")))
+            }
+        };
+        std::future::pending().await
+    }
+
+    async fn wait_as<T>(&self, name: &str, limit: Limit, decode: Decode<'_, T>) -> Option<FlowSignal<T>> {
         Ended::or_pending(Box::pin(async {
-            let Some(stored) = self.0.wait(name, timeout).await? else { return Ok(None) };
+            let Some(stored) = self.scope.wait(name, limit).await? else { return Ok(None) };
             let value = self.decoded(step_subject(&stored.step), decode(&stored.value))?;
             Ok(Some(FlowSignal { name: name.to_owned(), value }))
         }))
         .await
     }
 
-    async fn first_as<T>(
-        &self,
-        names: Vec<String>,
-        timeout: Option<Duration>,
-        decode: Decode<'_, T>,
-    ) -> Option<FlowSignal<T>> {
+    async fn first_as<T>(&self, names: Vec<String>, limit: Limit, decode: Decode<'_, T>) -> Option<FlowSignal<T>> {
         Ended::or_pending(Box::pin(async {
-            let Some((index, stored)) = self.0.first(&names, timeout).await? else { return Ok(None) };
+            let Some((index, stored)) = self.scope.first(&names, limit).await? else { return Ok(None) };
             let value = self.decoded(step_subject(&stored.step), decode(&stored.value))?;
             Ok(Some(FlowSignal { name: names[index].clone(), value }))
         }))
@@ -324,7 +445,7 @@ impl Flow {
 
     async fn results_as<R>(&self, name: &str, decode: Decode<'_, R>) -> Vec<StepJob<R>> {
         Ended::or_pending(Box::pin(async {
-            let children = self.0.attend(|number| Box::pin(self.0.results(number, name))).await?;
+            let children = self.scope.attend(|number| Box::pin(self.scope.results(number, name))).await?;
             let mut jobs = Vec::with_capacity(children.len());
             for raw in children {
                 let has_result = raw.state == QueueJobState::Completed && !raw.result.is_empty();
@@ -339,7 +460,9 @@ impl Flow {
 
     /// Ends the scope if a value has not decoded.
     fn decoded<T>(&self, subject: impl Display, value: Result<T, Failure>) -> Result<T, Ended> {
-        value.map_err(|problem| self.0.end(invalid_payload(subject, problem).named(QUEUE_PROCESS, self.0.route())))
+        value.map_err(|problem| {
+            self.scope.end(invalid_payload(subject, problem).named(QUEUE_PROCESS, self.scope.route()))
+        })
     }
 }
 

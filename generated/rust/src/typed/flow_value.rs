@@ -14,6 +14,14 @@ pub(super) fn encode<T: Serialize + 'static>(value: &T) -> Result<Vec<u8>, Failu
     (value as &dyn Any).downcast_ref::<Vec<u8>>().map_or_else(|| to_json(value), |bytes| Ok(bytes.clone()))
 }
 
+/// Encodes the body of a restart for a handler without a typed handle. Bytes and strings stay as they are.
+pub(super) fn encode_body<T: Serialize + 'static>(body: &T) -> Result<Vec<u8>, Failure> {
+    let any = body as &dyn Any;
+    let text = any.downcast_ref::<String>().map(String::as_str).or_else(|| any.downcast_ref::<&str>().copied());
+    let bytes = text.map(str::as_bytes).or_else(|| any.downcast_ref::<&[u8]>().copied());
+    bytes.map_or_else(|| encode(body), |bytes| Ok(bytes.to_vec()))
+}
+
 /// Also decodes what is not JSON: the empty value of children, and text that a shell or `set_step` has stored.
 pub(super) fn decode<T: DeserializeOwned + 'static>(stored: &[u8]) -> Result<T, Failure> {
     if is::<T, Vec<u8>>() {

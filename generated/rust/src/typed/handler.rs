@@ -48,11 +48,11 @@ pub(super) fn decoding<T: Send + 'static, R: Send + 'static, F>(
 where
     F: Future<Output = Result<R, Failure>> + Send + 'static,
 {
-    let shared = Arc::new((jobs, results, handler));
+    let shared = Arc::new((jobs.body_encoder(), jobs, results, handler));
     move |mut message| {
         let shared = Arc::clone(&shared);
         Box::pin(async move {
-            let (jobs, results, handler) = &*shared;
+            let (encode_body, jobs, results, handler) = &*shared;
             let job = match jobs.decode(QUEUE_PROCESS, &message.route, "the job", &message.body) {
                 Ok(job) => job,
                 Err(error) => return fail(&message, error, reject_undecodable).await,
@@ -60,6 +60,7 @@ where
             let body = std::mem::take(&mut message.body); // so that it is not copied
             let mut given = message.clone();
             given.body = body;
+            given.encode_body = Some(Arc::clone(encode_body));
             let result = handler(job, given).await?;
             let stored = results.as_ref().map_or(Ok(()), |results| set_result(&message, results, &result));
             match stored {

@@ -18,9 +18,9 @@ use crate::base::error::Error;
 use crate::client::Client;
 use crate::generated::defaults::RESULT_KEEP;
 use crate::generated::methods::{
-    QueueDropDeadOptions, QueueEntry, QueueGetOptions, QueueGetUniqueOptions, QueueJobRecord, QueueJobState,
-    QueueReceipt, QueueRetryDeadOptions, QueueSetStepOptions, QueueSignalOptions, QueueSignalReceipt, QueueStepJob,
-    QueueStepValue, QueueSubmission, QueueSubmitOptions, QueueWaitOptions, SendManyOptions, SendOptions,
+    QueueCancelOptions, QueueDropDeadOptions, QueueEntry, QueueGetOptions, QueueGetUniqueOptions, QueueJobRecord,
+    QueueJobState, QueueReceipt, QueueRetryDeadOptions, QueueSetStepOptions, QueueSignalOptions, QueueSignalReceipt,
+    QueueStepJob, QueueStepValue, QueueSubmission, QueueSubmitOptions, QueueWaitOptions, SendManyOptions, SendOptions,
 };
 use crate::generated::names::operation;
 use crate::generated::options::ConsumeOptions;
@@ -250,6 +250,16 @@ impl<T: Send + 'static, R: Send + 'static> Queue<T, R> {
     pub async fn wait(&self, id: u64, wait: Duration, options: QueueWaitOptions) -> Result<Job<R>, Error> {
         let record = self.client.wait(self.route(), id, wait, options).await?;
         self.job(operation::QUEUE_WAIT, record)
+    }
+
+    /// Cancels a job, and returns once that is durable. With the option `graceful`, its flow
+    /// [cleans up](crate::Flow::cancellable) first.
+    ///
+    /// # Errors
+    ///
+    /// As [`QueueClient::cancel`].
+    pub async fn cancel(&self, id: u64, options: QueueCancelOptions) -> Result<(), Error> {
+        self.client.cancel(self.route(), id, options).await
     }
 
     /// Requeues a dead letter, and returns once that is durable.

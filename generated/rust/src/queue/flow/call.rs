@@ -230,13 +230,17 @@ enum Stage {
 
 /// A step or send that has not returned.
 pub(super) struct Call<'a> {
-    scope: &'a Scope,
+    pub scope: &'a Scope,
     name: &'a str,
-    kind: Kind,
+    pub kind: Kind,
     pub number: usize,
     pub step: String,
     /// None: the step is added.
     pub entry: Option<QueueStepCall>,
+    /// A graceful cancel does not end it.
+    pub shield: bool,
+    /// The time on the job's clock at the read before its function.
+    pub clock: Option<u64>,
     began: Duration,
     /// Its function waits for the calls with a lower number than these.
     begun_before_failure: usize,
@@ -272,6 +276,8 @@ impl<'a> Call<'a> {
             number,
             step,
             entry: (!is_added).then_some(entry),
+            shield: false,
+            clock: None,
             began,
             begun_before_failure: state.begun_before_failure.min(number),
             begun_before_cancellation: state.begun_before_cancellation.min(number),
@@ -283,7 +289,7 @@ impl<'a> Call<'a> {
     }
 
     /// Prepares for the call's function, records its entry, and returns its step as it is now.
-    pub async fn prepare(&self) -> Result<Option<QueueStep>, Ended> {
+    pub async fn prepare(&mut self) -> Result<Option<QueueStep>, Ended> {
         if self.entry.is_some() {
             self.scope.await_journal(self.number, &self.step).await;
         }
@@ -291,11 +297,10 @@ impl<'a> Call<'a> {
         if let Some(entry) = &self.entry {
             self.scope.update(|state| state.journal.begun.insert(self.number, (self.step.clone(), entry.clone())));
         }
-        let step = self.read().await?;
-        self.scope.check().map(|()| step)
+        self.read_before_function().await
     }
 
-    /// Reads the call's step, and sends its entry.
+    /// Reads the call's step after its function, and sends its entry.
     pub async fn read(&self) -> Result<Option<QueueStep>, Ended> {
         self.scope.read(&self.step, self.entry.as_ref()).await
     }

@@ -167,7 +167,7 @@ impl Scope {
             return entry.clone();
         }
         let now = self.engine().clock().now();
-        let age = whole_millis(now.saturating_sub(self.job.started)).clamp(1, QUEUE_RETRY_DELAY_MS_MAX);
+        let age = whole_millis(now.saturating_sub(self.job.delivered())).clamp(1, QUEUE_RETRY_DELAY_MS_MAX);
         self.view(|State { journal, .. }| QueueStepCall {
             follows: journal.last.0.clone(),
             follows_wait: journal.last.1 == Side::Wait,

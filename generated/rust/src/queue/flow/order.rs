@@ -2,11 +2,11 @@
 
 //! Stores and returns results one at a time, so that every run gets them in the same order.
 //!
-//! The next write begins only after the scope's code has reacted to the last result. The loser of a race is therefore
-//! dropped before its value is sent.
+//! A write begins only after the scope's code has reacted to the results that are ready. Values then share the
+//! [pipeline](super::pipeline), and any other write waits until that is empty.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::future::{pending, poll_fn};
+use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -14,15 +14,16 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use tokio::sync::oneshot;
 
+use super::pipeline::{NewValue, Pipeline};
 use super::scope::{Ended, Scope, State};
 use crate::base::clock::Finally;
 use crate::base::codec::Record;
 use crate::base::error::{Error, failure};
 use crate::base::mutex::lock;
 use crate::base::operation::Request;
-use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
+use crate::core::method::unless_zero;
 use crate::generated::errors::Code;
-use crate::generated::queue::{QueueFailStepReply, QueueFailStepRequest, QueueSetStepRequest, QueueStepCall};
+use crate::generated::queue::{QueueFailStepReply, QueueFailStepRequest, QueueStepCall};
 use crate::queue::traces::Traces;
 use crate::transfer::attachment::Attachment;
 
@@ -71,6 +72,18 @@ impl State {
         self.order.ready.keys().next().into_iter().chain(replayed).min().copied()
     }
 
+    /// Takes the next write if it is a value. It skips those of dropped calls, unless they are unseen.
+    fn next_value(&mut self) -> Option<NewValue> {
+        while let Some((Write::Value { step, value, entry }, answer)) =
+            self.order.writes.pop_front_if(|(write, _)| write.is_value())
+        {
+            if !answer.is_closed() || self.unseen.contains(&step) {
+                return Some(NewValue { step, value, entry, answer });
+            }
+        }
+        None
+    }
+
     /// Returns the step of the first result that waits for the journal.
     pub(super) fn held_result(&self) -> Option<&str> {
         let first = self.order.replayed.values().next().filter(|_| self.journal.holds_results());
@@ -106,6 +119,12 @@ pub(super) enum Write {
     Failures(usize),
     /// Only takes a position.
     Nothing,
+}
+
+impl Write {
+    fn is_value(&self) -> bool {
+        matches!(self, Self::Value { .. })
+    }
 }
 
 pub(super) struct Written {
@@ -206,30 +225,54 @@ impl Scope {
     /// Offers turns and performs writes until it is dropped. Held failures come last, because any other result may make
     /// the code begin another call. After the scope's end it still stores values.
     pub(super) async fn serve(&self, activity: &Activity) {
-        let mut position = self.listed.len();
+        let (mut position, mut pipeline) = (self.listed.len(), Pipeline::default());
         loop {
-            self.until(|state| {
+            let (is_empty, is_open) = (pipeline.is_empty(), pipeline.is_open());
+            let has_work = self.until(move |state| {
                 let Order { offered, writes, .. } = &state.order;
-                offered.is_some() || state.next_result().is_some() || !writes.is_empty() || state.can_release_failure()
-            })
-            .await;
+                let can_write = writes.front().is_some_and(|(write, _)| is_empty || is_open && write.is_value());
+                offered.is_some()
+                    || state.next_result().is_some()
+                    || can_write
+                    || is_empty && state.can_release_failure()
+            });
+            tokio::select! {
+                biased;
+                answered = pipeline.next() => {
+                    if let Some((value, answer)) = answered {
+                        let _ = answer.send(Written { position, value }); // its call may have been dropped meanwhile
+                        position += 1;
+                    }
+                    continue;
+                }
+                () = has_work => {}
+            }
             activity.idle().await;
             if self.fetch_next().await || self.offer_next() {
                 continue;
             }
-            let Some((write, mut answer)) = self.update(|state| state.order.writes.pop_front()) else {
+            while pipeline.is_open()
+                && let Some(new) = self.update(State::next_value)
+            {
+                pipeline.add(self, new).await;
+            }
+            if !pipeline.is_empty() {
+                continue;
+            }
+            let next = self.update(|state| state.order.writes.pop_front_if(|(write, _)| !write.is_value()));
+            let Some((write, mut answer)) = next else {
                 self.offer_failure();
                 continue;
             };
-            if answer.is_closed() && !matches!(&write, Write::Value { step, .. } if self.is_unseen(step)) {
+            if answer.is_closed() {
                 continue;
             }
             let _traffic = self.traffic.begin();
             let stored = match write {
-                Write::Value { step, value, entry } => self.store_value(&step, value, entry, &mut answer).await,
                 Write::Fetch { step, file } => unless_dropped(&mut answer, self.fetch(&step, file)).await,
                 Write::Failures(count) => Some(self.store_failures(count).await.map(|()| Vec::new())),
                 Write::Nothing => Some(Ok(Vec::new())),
+                Write::Value { .. } => unreachable!("only the pipeline takes values"),
             };
             if let Some(Ok(value)) = stored {
                 let _ = answer.send(Written { position, value }); // its call may have been dropped meanwhile
@@ -268,35 +311,8 @@ impl Scope {
         true
     }
 
-    fn is_unseen(&self, step: &str) -> bool {
+    pub(super) fn is_unseen(&self, step: &str) -> bool {
         self.view(|state| state.unseen.iter().any(|unseen| unseen == step))
-    }
-
-    /// Returns the value that the broker has stored, or None if the call has lost a race during its upload.
-    async fn store_value(
-        &self,
-        step: &str,
-        value: Vec<u8>,
-        entry: Option<QueueStepCall>,
-        answer: &mut oneshot::Sender<Written>,
-    ) -> Option<Result<Vec<u8>, Ended>> {
-        let lost = async {
-            answer.closed().await;
-            if self.is_unseen(step) {
-                pending::<()>().await;
-            }
-        };
-        let offer = tokio::select! {
-            biased;
-            () = lost => return None,
-            offer = self.offer_value(value) => offer,
-        };
-        let store = async { self.set_step(step, offer?, entry.as_ref()).await };
-        Some(match self.engine().operation(QueueSetStepRequest::NAME, self.route(), store).await {
-            Ok(reply) if reply.timed_out => Err(self.reject(Some(step), FLOW_OTHER_KIND_MESSAGE)),
-            Ok(reply) => Ok(reply.value),
-            Err(error) => Err(self.fail(Some(step), error)),
-        })
     }
 
     /// Stores the run's first failures, unless they are stored.
@@ -316,9 +332,11 @@ impl Scope {
                 name: step.to_owned(),
                 failure: error.failure().clone(),
                 follows,
+                cancelled: unless_zero(self.view(|state| state.failures[index].is_cancellation)),
                 ..Default::default()
             };
-            let store = self.with_entry(entry.as_ref(), |call| {
+            let store = self.with_journal(|has_journal| {
+                let call = entry.clone().filter(|_| has_journal);
                 self.store_failure(QueueFailStepRequest { call, ..request.clone() }, traces.clone())
             });
             let reply = self.engine().operation(QueueFailStepRequest::NAME, self.route(), store).await;

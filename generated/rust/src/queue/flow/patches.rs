@@ -14,6 +14,7 @@ use crate::base::clock::Once;
 use crate::core::options::Failure;
 use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
 use crate::generated::options::StepOptions;
+use crate::generated::queue::QueueStep;
 
 /// The step of the jobs that a commit's `after` names. It is done before the first run.
 const AFTER: &str = "after";
@@ -23,6 +24,23 @@ pub(super) struct Patch {
     /// The answer that is stored unless the step has one.
     proposal: bool,
     stored: Once<Vec<u8>>,
+}
+
+/// Returns the steps that have a result but no entry, as those that 0.5.0 has stored do, the latest first.
+pub(super) fn results_without_entries(listing: &[QueueStep]) -> Vec<String> {
+    let lacks_entry = |step: &&QueueStep| {
+        let has_result = step.closed == Some(true) || step.timed_out || step.jobs > 0;
+        has_result && step.call.is_none() && step.wait_call.is_none() && step.name != AFTER
+    };
+    listing.iter().rev().filter(lacks_entry).map(|step| step.name.clone()).collect()
+}
+
+impl State {
+    /// Whether no earlier run has come further than this one.
+    fn is_at_front(&mut self) -> bool {
+        while self.unjournaled.pop_if(|step| self.names.is_taken(step)).is_some() {}
+        self.journal.is_complete() && self.unjournaled.is_empty()
+    }
 }
 
 impl Scope {
@@ -39,7 +57,7 @@ impl Scope {
         } else {
             self.admit(&step, |_| self.has_entry(&step, Side::Call))?;
             self.step_of(&step, Names::take_patch)?;
-            let proposal = self.has_entry(&step, Side::Call) || self.view(|state| self.is_at_front(state));
+            let proposal = self.has_entry(&step, Side::Call) || self.update(State::is_at_front);
             let patch = Arc::new(Patch { proposal, stored: Once::new() });
             self.update(|state| state.patches.insert(step.clone(), Arc::clone(&patch)));
             patch
@@ -48,7 +66,8 @@ impl Scope {
             let call = Call::new(self, number, &step, step.clone(), Kind::Patch { is_added: !patch.proposal });
             let answer = || ready(Ok::<_, Failure>(patch.proposal));
             let encode = |answer: &bool| Ok(answer.to_string().into_bytes());
-            let stored = self.run_step(call, answer, &encode, StepOptions::default()).await?;
+            // A cancelled patch would have no answer for the clean-up.
+            let stored = self.run_step(call, answer, &encode, StepOptions::default().shield(true)).await?;
             stored.map(|stored| stored.value).map_err(|_| self.reject(Some(&step), FLOW_OTHER_KIND_MESSAGE))
         };
         let value = tokio::select! {
@@ -58,16 +77,6 @@ impl Scope {
         };
         patch.stored.set(value.clone());
         Ok(Stored { step, value })
-    }
-
-    /// Whether no earlier run has come further than this one. Steps that 0.5.0 has stored have no entries.
-    fn is_at_front(&self, state: &State) -> bool {
-        let lies_ahead = self.listed.values().any(|(_, step)| {
-            let has_result = step.closed == Some(true) || step.timed_out || step.jobs > 0;
-            let has_entry = step.call.is_some() || step.wait_call.is_some();
-            has_result && !has_entry && step.name != AFTER && !state.names.is_taken(&step.name)
-        });
-        state.journal.is_complete() && !lies_ahead
     }
 
     /// Takes the step of a call that the code no longer makes.

@@ -17,17 +17,16 @@ use crate::queue::uploads::WhenFull;
 use crate::transfer::values::{LargeValue, Offer, fetch_into, is_large, needs_new_upload};
 
 impl Scope {
-    /// Sends a request with a call's entry, or without it if the broker has no journal.
-    pub(super) async fn with_entry<T, F: Future<Output = Result<T, Error>>>(
+    /// Sends a request, which is told whether the broker has the capability `flow_journal`.
+    pub(super) async fn with_journal<T, F: Future<Output = Result<T, Error>>>(
         &self,
-        entry: Option<&QueueStepCall>,
-        send: impl Fn(Option<QueueStepCall>) -> F,
+        send: impl Fn(bool) -> F,
     ) -> Result<T, Error> {
-        let mut entry = entry.filter(|_| self.engine().can_send(0, FLOW_JOURNAL));
+        let mut has_journal = self.engine().can_send(0, FLOW_JOURNAL);
         loop {
-            match send(entry.cloned()).await {
+            match send(has_journal).await {
                 // The client has meanwhile reconnected to another broker.
-                Err(error) if entry.is_some() && error.code() == Code::ConnUnsupported => entry = None,
+                Err(error) if has_journal && error.code() == Code::ConnUnsupported => has_journal = false,
                 result => return result,
             }
         }
@@ -45,7 +44,7 @@ impl Scope {
             }
             for (step, entry) in self.view(|state| state.journal.begun.clone()).into_values() {
                 // The request that stores the function's result carries the entry again, and meets any lasting error.
-                let _ = self.ask_steps(Some(step), None, Some(entry)).await;
+                let _ = self.ask_step(&step, Some(&entry), true, false).await;
             }
         }
     }
@@ -78,6 +77,23 @@ impl Scope {
         Ok(Offer { bytes, file })
     }
 
+    /// Returns a `SET_STEP` without its value.
+    pub(super) fn set_step_request(
+        &self,
+        step: &str,
+        entry: Option<&QueueStepCall>,
+        has_journal: bool,
+    ) -> QueueSetStepRequest {
+        QueueSetStepRequest {
+            route: self.route().to_owned(),
+            message_id: self.job.reservation.id,
+            name: step.to_owned(),
+            call: entry.filter(|_| has_journal).cloned(),
+            generation: self.generation.filter(|_| has_journal),
+            ..Default::default()
+        }
+    }
+
     /// Sends `SET_STEP`, and returns its reply with the stored value inline.
     pub(super) async fn set_step(
         &self,
@@ -85,12 +101,11 @@ impl Scope {
         mut offer: Offer,
         entry: Option<&QueueStepCall>,
     ) -> Result<QueueSetStepReply, Error> {
-        let (route, message_id) = (self.route().to_owned(), self.job.reservation.id);
-        let request = QueueSetStepRequest { route, message_id, name: step.to_owned(), ..Default::default() };
         let mut failures = 0_u32;
         let mut reply = loop {
-            let send = |call| self.send_until_answered(QueueSetStepRequest { call, ..offer.within(&request) });
-            match self.with_entry(entry, send).await {
+            let send =
+                |has_journal| self.send_until_answered(offer.within(&self.set_step_request(step, entry, has_journal)));
+            match self.with_journal(send).await {
                 Err(error) if offer.file.is_some() && needs_new_upload(&error) => {
                     self.holder.pause_before_upload(error, failures).await?;
                 }

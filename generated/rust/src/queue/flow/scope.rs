@@ -11,12 +11,14 @@ use std::time::Duration;
 
 use tokio::sync::Notify;
 
+use super::cancel::FlowCancelled;
 use super::failure::StepFailed;
 use super::held::Held;
 use super::journal::Journal;
 use super::names::Names;
 use super::order::{Activity, Order};
-use super::patches::Patch;
+use super::patches::{Patch, results_without_entries};
+use super::read::Listing;
 use super::running::Running;
 use super::traffic::Traffic;
 use crate::base::clock::Once;
@@ -24,9 +26,12 @@ use crate::base::error::{Error, failure, invalid};
 use crate::base::mutex::lock;
 use crate::core::engine::Engine;
 use crate::core::options::Failure;
-use crate::generated::defaults::{FLOW_OPENED_TWICE_MESSAGE, FLOW_UNFINISHED_WAIT_MESSAGE, QUEUE_FAILURE_JOIN_MAX};
+use crate::generated::defaults::{
+    FLOW_OPENED_TWICE_MESSAGE, FLOW_UNFINISHED_WAIT_MESSAGE, QUEUE_FAILURE_JOIN_MAX, QUEUE_WAIT_JOIN_MAX,
+};
 use crate::generated::errors::Code;
-use crate::generated::queue::{QueueStep, QueueStepCall, QueueStepsReply, QueueStepsRequest};
+use crate::generated::methods::QueueStepJob;
+use crate::generated::queue::{QueueStep, QueueStepCall};
 use crate::queue::client::QueueClient;
 use crate::queue::escapes::Escape;
 use crate::queue::interruptions::Trigger;
@@ -55,6 +60,8 @@ pub(crate) struct Scope {
     pub(super) client: QueueClient,
     /// The steps that the job had when the scope was opened, each with its position in the listing.
     pub(super) listed: HashMap<String, (usize, QueueStep)>,
+    /// One more than the number of the flow's restarts, if the broker counts them.
+    pub(super) generation: Option<u64>,
     pub(super) ended: Once<Error>,
     pub(super) traffic: Traffic,
     /// Asks the calls that are being polled to answer in [`State::running`].
@@ -73,6 +80,10 @@ pub(super) struct State {
     pub journal: Journal,
     /// The patches that the run has asked for, by their steps.
     pub patches: HashMap<String, Arc<Patch>>,
+    /// The listed steps that have a result but no entry, as 0.5.0 has stored them. A patch removes those that are taken.
+    pub unjournaled: Vec<String>,
+    /// The jobs of closed steps, for the calls of `results` that have yet to come.
+    pub read_ahead: HashMap<String, Vec<QueueStepJob>>,
     /// The steps of the waits that have not returned, even if they were dropped, by the numbers of their calls.
     pub waits: BTreeMap<usize, String>,
     /// How many calls have begun, which is the next one's number.
@@ -103,6 +114,10 @@ pub(super) struct State {
     pub stored: usize,
     /// The failures of earlier runs that this run has returned.
     pub replayed: Vec<StepFailed>,
+    /// What the scope's code has got of a graceful cancel.
+    pub cancellations: Vec<FlowCancelled>,
+    /// A `cancellable` is dropping its code.
+    pub is_unwinding: bool,
 }
 
 pub(super) struct NewFailure {
@@ -115,6 +130,8 @@ pub(super) struct NewFailure {
     pub traces: Traces,
     /// The error was final, or the step has used its own attempts.
     pub is_permanent: bool,
+    /// A graceful cancel has ended the call.
+    pub is_cancellation: bool,
 }
 
 impl Scope {
@@ -132,6 +149,7 @@ impl Scope {
             job: Arc::clone(job),
             client: message.client.clone(),
             listed: HashMap::new(),
+            generation: None,
             ended: Once::new(),
             traffic: Traffic::default(),
             roll_call: Notify::new(),
@@ -140,41 +158,21 @@ impl Scope {
             changed: Notify::new(),
         };
         match scope.list().await {
-            Ok((steps, extra_patience)) => {
+            Ok(Listing { steps, extra_patience, generation }) => {
                 let journal = Journal::new(&steps, extra_patience, scope.engine().clock().now());
                 if !journal.is_complete() {
                     let state = Arc::clone(&scope.state);
                     job.interruptions.follow_journal(move || lock(&state).lag());
                 }
-                scope.update(|state| state.journal = journal);
+                scope.update(|state| {
+                    state.journal = journal;
+                    state.unjournaled = results_without_entries(&steps);
+                });
+                scope.generation = generation;
                 scope.listed = steps.into_iter().enumerate().map(|step| (step.1.name.clone(), step)).collect();
                 Ok(scope)
             }
             Err(Ended(())) => Err(scope.ended.wait().await),
-        }
-    }
-
-    /// Returns the job's steps, and this run's extra patience.
-    async fn list(&self) -> Result<(Vec<QueueStep>, Duration), Ended> {
-        self.check()?;
-        let (mut steps, mut after, mut extra_patience) = (Vec::new(), None, None);
-        loop {
-            let page = self.ask_steps(None, after, None).await.map_err(|error| self.fail(None, error))?;
-            steps.extend(page.steps);
-            extra_patience = extra_patience.max(page.extra_patience);
-            after = page.next;
-            if after.is_none() {
-                return Ok((steps, Duration::from_millis(extra_patience.unwrap_or_default())));
-            }
-        }
-    }
-
-    /// Reads one step, which also checks that there is room for it and records an entry.
-    pub(super) async fn read(&self, step: &str, entry: Option<&QueueStepCall>) -> Result<Option<QueueStep>, Ended> {
-        match self.with_entry(entry, |call| self.ask_steps(Some(step.to_owned()), None, call)).await {
-            Ok(mut reply) => Ok(reply.steps.pop()),
-            Err(error) if error.code() == Code::QueueInflightExpired => Err(self.end_as_lost(step, error)),
-            Err(error) => Err(self.fail(Some(step), error)),
         }
     }
 
@@ -193,23 +191,11 @@ impl Scope {
         })
     }
 
-    pub(super) async fn ask_steps(
-        &self,
-        name: Option<String>,
-        after: Option<String>,
-        call: Option<QueueStepCall>,
-    ) -> Result<QueueStepsReply, Error> {
-        let (route, message_id) = (self.route().to_owned(), self.job.reservation.id);
-        let scope_token = Some(self.job.reservation.token);
-        let request = QueueStepsRequest { route, message_id, name, after, scope_token, call, ..Default::default() };
-        Box::pin(self.engine().ask(&request)).await
-    }
-
     /// Runs the scope's code, and returns its result or the first cause that has ended the scope.
     pub async fn run<T, E: From<Error>>(&self, code: impl Future<Output = Result<T, E>>) -> Result<T, E> {
         let activity = Arc::new(Activity::default());
         let code = async {
-            let result = code.await;
+            let result = self.cancellable(code).await;
             self.store_unseen().await;
             result
         };
@@ -222,10 +208,10 @@ impl Scope {
             () = Box::pin(self.watch_patience()) => None,
             () = Box::pin(self.resend_entries()) => None,
         };
-        let closed = Box::pin(self.close(matches!(result, Some(Ok(_))))).await;
+        let closed = Box::pin(self.close(matches!(result, Some(Ok(Ok(_)) | Err(_))))).await;
         self.note_escapes();
         if let (Some(result), Ok(())) = (result, closed) {
-            return result;
+            return result.unwrap_or_else(|cancelled| Err(Error::from(cancelled).into()));
         }
         tokio::task::yield_now().await; // a cancelled handler is dropped here, so it cannot continue
         Err(self.ended.wait().await.into())
@@ -241,14 +227,19 @@ impl Scope {
             }
         }
         let finished = self.until(|state| !state.running.any_active() || state.stalled);
-        if self.engine().clock().at_most(QUEUE_FAILURE_JOIN_MAX, finished).await.is_none() {
-            self.warn_of_overdue_step("queue_failure_join_max");
+        let (limit, name) = if self.job.interruptions.is_handed_over() {
+            (QUEUE_WAIT_JOIN_MAX, "queue_wait_join_max")
+        } else {
+            (QUEUE_FAILURE_JOIN_MAX, "queue_failure_join_max")
+        };
+        if self.engine().clock().at_most(limit, finished).await.is_none() {
+            self.warn_of_overdue_step(name);
         }
     }
 
-    /// Fails if the scope has ended, and stores the failures of code that has succeeded. That code may have given the
-    /// delivery its outcome, as with a commit. If failed code diverges, its own error still leaves the scope: only the
-    /// handler's error can be described, and it becomes the reason of the divergence.
+    /// Fails if the scope has ended, and stores the failures of code that has succeeded or was cancelled. That code may
+    /// have given the delivery its outcome, as with a commit. If failed code diverges, its own error still leaves the
+    /// scope: only the handler's error can be described, and it becomes the reason of the divergence.
     async fn close(&self, succeeded: bool) -> Result<(), Ended> {
         self.check_not_ended()?;
         if !self.job.is_open() {
@@ -256,7 +247,12 @@ impl Scope {
         }
         if !succeeded {
             self.job.interruptions.check_journal(Trigger::Failure);
-            return Ok(());
+            // The code's error has any type, and may be a cancellation. The job ends as cancelled only if that is stored.
+            let cancelled = self.view(|state| state.failures.iter().rposition(|failure| failure.is_cancellation));
+            return match cancelled {
+                Some(last) if self.job.interruptions.diverged().is_none() => self.store_failures(last + 1).await,
+                _ => Ok(()),
+            };
         }
         self.job.interruptions.check_journal(Trigger::End);
         self.check_not_ended()?;
@@ -271,6 +267,11 @@ impl Scope {
     fn note_escapes(&self) {
         let (failures, stored, replayed) =
             self.update(|state| (take(&mut state.failures), state.stored, take(&mut state.replayed)));
+        if !failures[stored..].iter().any(|failure| failure.is_cancellation) {
+            for cancelled in self.view(|state| state.cancellations.clone()) {
+                self.job.escapes.add(cancelled.to_string(), Escape::Cancelled, None);
+            }
+        }
         for error in replayed {
             self.job.escapes.add(error.to_string(), Escape::Stored, None);
         }
@@ -329,6 +330,14 @@ impl Scope {
     pub(super) fn interrupt(&self, step: Option<&str>, cause: Error) -> Ended {
         if self.check_not_ended().is_ok() && self.ended.set(cause.clone()) {
             self.job.interruptions.fix(step.unwrap_or("flow"), cause);
+        }
+        Ended(())
+    }
+
+    /// Ends the scope and has the job released for another worker, unless the scope has ended.
+    pub(super) fn hand_over(&self, cause: Error) -> Ended {
+        if self.check_not_ended().is_ok() && self.ended.set(cause.clone()) {
+            self.job.interruptions.hand_over(cause);
         }
         Ended(())
     }

@@ -4,14 +4,19 @@
 
 use std::time::Duration;
 
+use tracing::{Instrument, Span};
+
 use super::call::{Call, Kind};
+use super::cancel::is_cancelled;
 use super::failure::{FailedTry, StepFailed};
 use super::names::Names;
 use super::order::Write;
 use super::scope::{Ended, NewFailure, Scope};
 use crate::base::error::with_causes;
 use crate::core::options::Failure;
+use crate::core::spans::{error_type, record_error};
 use crate::generated::defaults::{FLOW_OTHER_KIND_MESSAGE, FLOW_STEP_ATTEMPTS, FLOW_STEP_BACKOFF};
+use crate::generated::errors::Code;
 use crate::generated::options::StepOptions;
 use crate::generated::queue::{QueueStep, QueueStepState};
 use crate::queue::traces::Traces;
@@ -51,6 +56,7 @@ impl Scope {
         encode: Encode<'_, T>,
         options: StepOptions,
     ) -> Result<Result<Stored, StepFailed>, Ended> {
+        call.shield = options.shield;
         if let Some(result) = self.replay_step(&mut call).await? {
             return Ok(result);
         }
@@ -58,7 +64,11 @@ impl Scope {
         let attempts = if options.attempts == 0 { default } else { options.attempts };
         let mut tries = 0;
         loop {
-            let failed = match self.try_once(&call.step, &mut run, encode, options.timeout).await? {
+            tries += 1;
+            let Some(tried) = self.try_once(&call, tries, &mut run, encode, options.timeout).await? else {
+                return Err(call.cancel().await);
+            };
+            let failed = match tried {
                 Ok(value) => {
                     let write = Write::Value { step: call.step.clone(), value, entry: call.entry.clone() };
                     let value = call.store(write).await?;
@@ -67,34 +77,54 @@ impl Scope {
                 Err(failed) => failed,
             };
             self.check()?;
-            tries += 1;
             if failed.is_final || tries >= attempts {
                 return self.return_failure(&mut call, failed, options.attempts > 0).await.map(Err);
             }
             let pause = self.engine().delay(FLOW_STEP_BACKOFF, tries - 1);
-            self.engine().clock().at_most(pause, self.ended.wait()).await;
+            self.unless_cancelled(call.shield, self.engine().clock().at_most(pause, self.ended.wait())).await;
             self.check()?;
+            if self.is_stopping() {
+                call.read_before_function().await?;
+            }
         }
     }
 
+    /// Tries a step's function once, in its span. None: a graceful cancel has ended the try, or has come before it.
     async fn try_once<T, E: Into<Failure> + 'static, F: Future<Output = Result<T, E>>>(
         &self,
-        step: &str,
+        call: &Call<'_>,
+        number: u32,
         run: &mut impl FnMut() -> F,
         encode: Encode<'_, T>,
         timeout: Duration,
-    ) -> Result<Result<Vec<u8>, FailedTry>, Ended> {
-        let function = self.function(Box::pin(async { run().await }));
-        let result = if timeout.is_zero() {
-            Some(function.await)
-        } else {
-            self.engine().clock().at_most(timeout, function).await
-        };
-        match result.transpose()? {
-            Some(Ok(value)) => self.check_encoded(step, encode(&value)).map(Ok),
-            Some(Err(error)) => Ok(Err(FailedTry::new(error))),
-            None => Ok(Err(FailedTry::timed_out(timeout))),
+    ) -> Result<Option<Result<Vec<u8>, FailedTry>>, Ended> {
+        if !call.shield && self.is_cancelling() {
+            return Ok(None);
         }
+        let held = &self.job.reservation;
+        let span = match call.kind {
+            Kind::Patch { .. } => Span::none(),
+            _ => self.engine().step_span(&held.route, (held.id, held.attempt), &call.step, number),
+        };
+        let function = self.function(Box::pin(async { run().await }).instrument(span.clone()));
+        let timed = async {
+            if timeout.is_zero() {
+                Some(function.await)
+            } else {
+                self.engine().clock().at_most(timeout, function).await
+            }
+        };
+        let Some(result) = self.unless_cancelled(call.shield, timed).await else {
+            record_error(&span, Code::QueueJobCancelled.as_str());
+            return Ok(None);
+        };
+        let failed = match result.transpose()? {
+            Some(Ok(value)) => return self.check_encoded(&call.step, encode(&value)).map(|value| Some(Ok(value))),
+            Some(Err(error)) => FailedTry::new(error),
+            None => FailedTry::timed_out(timeout),
+        };
+        record_error(&span, failed.source.as_ref().map_or(Code::RequestTimeout.as_str(), |source| error_type(source)));
+        Ok(Some(Err(failed)))
     }
 
     fn check_encoded(&self, step: &str, encoded: Result<Vec<u8>, Failure>) -> Result<Vec<u8>, Ended> {
@@ -105,11 +135,14 @@ impl Scope {
     }
 
     /// Returns a step's stored result in its turn, or None if its function has to run.
-    async fn replay_step(&self, call: &mut Call<'_>) -> Result<Option<Result<Stored, StepFailed>>, Ended> {
+    pub(super) async fn replay_step(&self, call: &mut Call<'_>) -> Result<Option<Result<Stored, StepFailed>>, Ended> {
         let (position, step) = match self.listed.get(&call.step).filter(|(_, step)| step.closed == Some(true)) {
             Some((position, step)) => (Some(*position), Some(step.clone())),
             None => (None, call.prepare().await?),
         };
+        if let Some(step) = step.as_ref().filter(|step| is_cancelled(step)) {
+            return Err(call.replay_cancellation(position, step.failure.clone()).await);
+        }
         if let Some(file) = step.as_ref().and_then(LargeValue::file) {
             let value = call.fetch_in_turn(position, file).await?;
             return Ok(Some(Ok(self.return_value(call, value))));
@@ -139,7 +172,7 @@ impl Scope {
         }
     }
 
-    fn return_value(&self, call: &Call<'_>, value: Vec<u8>) -> Stored {
+    pub(super) fn return_value(&self, call: &Call<'_>, value: Vec<u8>) -> Stored {
         self.update(|state| state.last_step = Some(call.step.clone()));
         Stored { step: call.step.clone(), value }
     }
@@ -167,6 +200,7 @@ impl Scope {
                 source: failed.source,
                 traces,
                 is_permanent,
+                is_cancellation: false,
             });
         });
         Ok(error)

@@ -14,7 +14,7 @@ pub(super) struct Traffic {
 
 impl Traffic {
     /// Counts a request as in flight until the result is dropped.
-    pub fn begin(&self) -> impl Drop {
+    pub fn begin(&self) -> impl Drop + Send {
         self.begun.fetch_add(1, SeqCst);
         Finally(|| {
             self.ended.fetch_add(1, SeqCst);

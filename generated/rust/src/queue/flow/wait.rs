@@ -2,8 +2,9 @@
 
 //! Waits for one step, or for the first of several.
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
+use super::cancel::{FlowCancelled, is_cancelled};
 use super::journal::Side;
 use super::names::Names;
 use super::order::Place;
@@ -12,26 +13,52 @@ use super::send::has_children;
 use super::step::Stored;
 use super::suspension::suspended_at;
 use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
+use crate::generated::errors::Code;
 use crate::generated::names::operation::QUEUE_AWAIT_STEP;
 use crate::generated::queue::{QueueAwaitState, QueueAwaitStepRequest, QueueStepCall, QueueStepState};
 use crate::transfer::values::LargeValue;
 
 /// The position and the number of a wait, which follows every result and every call.
-const LAST: usize = usize::MAX;
+pub(super) const LAST: usize = usize::MAX;
+
+/// When a wait times out.
+#[derive(Clone, Copy)]
+pub(crate) enum Limit {
+    /// After this time, or never.
+    Timeout(Option<Duration>),
+    /// At this time on the job's clock.
+    Until(SystemTime),
+}
+
+/// How a wait has ended: with a value, with None after its timeout, or by a graceful cancel.
+type Waited<T> = Result<Option<T>, FlowCancelled>;
+
+/// A wait or restart that has begun. It lasts even if the code drops it, unless a graceful cancel drops that code.
+pub(super) struct Waiting<'a> {
+    scope: &'a Scope,
+    pub number: usize,
+}
+
+impl Drop for Waiting<'_> {
+    fn drop(&mut self) {
+        if self.scope.view(|state| state.is_unwinding) {
+            self.scope.update(|state| state.waits.remove(&self.number));
+        }
+    }
+}
 
 impl Scope {
     /// Returns a step's value, or None after its timeout.
-    pub async fn wait(&self, name: &str, timeout: Option<Duration>) -> Result<Option<Stored>, Ended> {
+    pub async fn wait(&self, name: &str, limit: Limit) -> Result<Option<Stored>, Ended> {
         self.admit(name, |names| self.has_entry(&names.next_awaited(name), Side::Wait))?;
         let step = self.step_of(name, Names::begin_wait)?;
-        let (number, entry) = self.begin_wait(&step);
-        let stored = self.await_step(number, step.clone(), timeout, None, Some(&entry)).await?;
-        self.end_wait(number, &step);
-        Ok(stored)
+        let (waiting, entry) = (self.begin_waiting(&step), self.enter(&step, Side::Wait));
+        let waited = self.await_step(waiting.number, step.clone(), limit, None, Some(&entry)).await?;
+        self.end_wait(waiting.number, &step, waited).await
     }
 
     /// Returns the index of the name whose step is done first with that step's value, or None after the timeout.
-    pub async fn first(&self, names: &[String], timeout: Option<Duration>) -> Result<Option<(usize, Stored)>, Ended> {
+    pub async fn first(&self, names: &[String], limit: Limit) -> Result<Option<(usize, Stored)>, Ended> {
         let own = format!("first:{}", names.iter().min().map_or("", String::as_str));
         self.admit(&own, |names| self.has_entry(&names.next(&own), Side::Wait))?;
         if names.is_empty() {
@@ -42,28 +69,35 @@ impl Scope {
         for name in names {
             any.push(self.step_of(name, Names::peek_wait)?);
         }
-        let (number, entry) = self.begin_wait(&step);
-        let mut signal = None;
-        if let Some(winner) = self.await_step(number, step.clone(), timeout, Some(any.clone()), Some(&entry)).await? {
-            let index = any.iter().position(|step| step.as_bytes() == winner.value);
-            let index = index.ok_or_else(|| self.reject(Some(&winner.step), FLOW_OTHER_KIND_MESSAGE))?;
-            let step = self.step_of(&names[index], Names::begin_wait)?;
-            signal = self.await_step(number, step, None, None, None).await?.map(|stored| (index, stored));
-        }
-        self.end_wait(number, &step);
-        Ok(signal)
+        let (waiting, entry) = (self.begin_waiting(&step), self.enter(&step, Side::Wait));
+        let waited = match self.await_step(waiting.number, step.clone(), limit, Some(any.clone()), Some(&entry)).await?
+        {
+            Ok(Some(winner)) => {
+                let index = any.iter().position(|step| step.as_bytes() == winner.value);
+                let index = index.ok_or_else(|| self.reject(Some(&winner.step), FLOW_OTHER_KIND_MESSAGE))?;
+                let step = self.step_of(&names[index], Names::begin_wait)?;
+                let waited = self.await_step(waiting.number, step, Limit::Timeout(None), None, None).await?;
+                waited.map(|stored| stored.map(|stored| (index, stored)))
+            }
+            other => other.map(|_| None),
+        };
+        self.end_wait(waiting.number, &step, waited).await
     }
 
-    /// Returns the number and the entry of a wait that begins.
-    fn begin_wait(&self, step: &str) -> (usize, QueueStepCall) {
+    pub(super) fn begin_waiting(&self, step: &str) -> Waiting<'_> {
         let number = self.number_call();
         self.update(|state| state.waits.insert(number, step.to_owned()));
-        (number, self.enter(step, Side::Wait))
+        Waiting { scope: self, number }
     }
 
-    fn end_wait(&self, number: usize, step: &str) {
+    /// Gives the scope's code the result of a wait.
+    async fn end_wait<T>(&self, number: usize, step: &str, waited: Waited<T>) -> Result<Option<T>, Ended> {
         self.update(|state| state.waits.remove(&number));
         self.note_result(step, Side::Wait);
+        match waited {
+            Ok(result) => Ok(result),
+            Err(cancelled) => Err(self.raise(cancelled).await),
+        }
     }
 
     /// Waits for a step. Only the wait for the winner of a `first` has no entry.
@@ -71,11 +105,11 @@ impl Scope {
         &self,
         number: usize,
         step: String,
-        timeout: Option<Duration>,
+        limit: Limit,
         any: Option<Vec<String>>,
         entry: Option<&QueueStepCall>,
-    ) -> Result<Option<Stored>, Ended> {
-        let request = self.await_request(&step, timeout).map_err(|error| self.fail(Some(&step), error))?;
+    ) -> Result<Waited<Stored>, Ended> {
+        let request = self.await_request(&step, limit).map_err(|error| self.fail(Some(&step), error))?;
         let listed = self.listed.get(&step).map(|(_, listed)| listed);
         let is_replayed = listed.is_some_and(|listed| {
             listed.closed == Some(true) || listed.state == QueueStepState::Done && listed.wait_call.is_some()
@@ -86,10 +120,11 @@ impl Scope {
         self.hold_back(&step, LAST).await?;
         self.turn(Place { position: LAST, call: number }, Some(&step)).await;
         let value = match listed {
+            Some(listed) if is_cancelled(listed) => Err(FlowCancelled::new(&step)),
             Some(listed) if listed.failure.is_some() => return Err(self.reject(Some(&step), FLOW_OTHER_KIND_MESSAGE)),
             Some(listed) if listed.closed == Some(true) => match listed.file() {
-                Some(file) => Some(self.fetch(&step, file).await?),
-                None => (!listed.timed_out).then(|| listed.value.clone().unwrap_or_default()),
+                Some(file) => Ok(Some(self.fetch(&step, file).await?)),
+                None => Ok((!listed.timed_out).then(|| listed.value.clone().unwrap_or_default())),
             },
             _ => {
                 self.act_on(self.view(|state| state.failures.len())).await?;
@@ -97,7 +132,7 @@ impl Scope {
                 self.send_wait(&step, request, entry).await?
             }
         };
-        Ok(value.map(|value| Stored { step, value }))
+        Ok(value.map(|value| value.map(|value| Stored { step, value })))
     }
 
     async fn send_wait(
@@ -105,18 +140,21 @@ impl Scope {
         step: &str,
         request: QueueAwaitStepRequest,
         entry: Option<&QueueStepCall>,
-    ) -> Result<Option<Vec<u8>>, Ended> {
+    ) -> Result<Waited<Vec<u8>>, Ended> {
         let _traffic = self.traffic.begin();
         // Nothing would end a wait for a send that was dropped before it had sent its children.
-        let is_cancelled = self.view(|state| state.cancelled.contains(step));
-        if is_cancelled && !self.read(step, None).await?.as_ref().is_some_and(has_children) {
+        let was_dropped = self.view(|state| state.cancelled.contains(step));
+        if was_dropped && !self.read(step, None).await?.as_ref().is_some_and(has_children) {
             return Err(self.reject(Some(step), FLOW_OTHER_KIND_MESSAGE));
         }
         let run = Box::pin(self.send_await(step, request, entry));
         let reply = self.engine().operation(QUEUE_AWAIT_STEP, self.route(), run).await;
+        if reply.as_ref().is_err_and(|error| error.code() == Code::QueueJobCancelled) {
+            return self.check().map(|()| Err(FlowCancelled::new(step)));
+        }
         let reply = reply.map_err(|error| self.fail(Some(step), error))?;
         let reply = reply.ok_or_else(|| self.end(suspended_at(self.route(), step)))?;
         self.check()?;
-        Ok((reply.state == QueueAwaitState::Done).then_some(reply.value))
+        Ok(Ok((reply.state == QueueAwaitState::Done).then_some(reply.value)))
     }
 }
