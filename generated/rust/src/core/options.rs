@@ -289,8 +289,8 @@ impl ConnectOptions {
     /// called before each handler. If it panics, the handler runs without that span.
     ///
     /// Several functions are called in the order in which they were added, each inside the span of the one before it.
-    /// With the option `opentelemetry`, the first is called inside `fitz.queue.process` or `fitz.rpc.process`. Otherwise
-    /// the functions replace that span.
+    /// With the option `opentelemetry`, the first is called inside `fitz.queue.process` or `fitz.rpc.process`.
+    /// Otherwise the functions replace that span.
     #[must_use]
     pub fn extract(
         mut self,

@@ -54,7 +54,7 @@ impl Escapes {
         }
     }
 
-    /// Whether the outermost failure in a handler's reason is a graceful cancel. It asks for the reason only if it may be.
+    /// Whether the outermost failure in a handler's reason is a graceful cancel. It asks for the reason only after one.
     pub fn is_cancellation(&self, reason: impl FnOnce() -> String) -> bool {
         let was_cancelled = lock(&self.0).iter().any(|(_, escape, _)| matches!(escape, Escape::Cancelled));
         was_cancelled && matches!(self.outermost(&reason()), Some((Escape::Cancelled, _)))

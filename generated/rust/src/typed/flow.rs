@@ -316,8 +316,8 @@ impl Flow {
     /// attempts. It becomes a dead letter instead if one of its children is unfinished or a dead letter.
     ///
     /// If a [typed handle](super::Queue) consumes the job, the body must have the type of that handle's jobs, and its
-    /// codec encodes it. Otherwise bytes and strings stay as they are, and any other value is JSON. The encoded body must
-    /// fit one request, which has at most 64 KiB.
+    /// codec encodes it. Otherwise bytes and strings stay as they are, and any other value is JSON. The encoded body
+    /// must fit one request, which has at most 64 KiB.
     pub async fn restart<T: Serialize + 'static>(&self, body: T) -> ! {
         let encoded = self.encode_body.as_ref().map_or_else(|| encode_body(&body), |encode| encode(&body));
         self.restart_as(encoded).await

@@ -157,7 +157,7 @@ impl Engine {
         }
     }
 
-    /// Begins the span of a handler, which for a job has its id and attempt, and inside it those of the `extract` hooks.
+    /// Begins the span of a handler, which for a job has its id and attempt, and inside it the `extract` hooks' spans.
     /// A hook or subscriber that panics must not fail the handler, which then lacks that span.
     pub fn begin_handler(&self, name: &'static str, route: &str, headers: &Headers, job: Option<(u64, u32)>) -> Traced {
         let ConnectOptions { extract, instrumentation, .. } = &self.options;

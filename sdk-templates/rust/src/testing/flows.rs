@@ -52,7 +52,8 @@ impl RunFlowOptions {
     }
 
     /// Returns instead of skipping more than this time of the job's waits and delays in all, and when the job waits
-    /// without a timeout for a signal that was not given. It is for a flow that never ends. By default there is no limit.
+    /// without a timeout for a signal that was not given. It is for a flow that never ends. By default there is no
+    /// limit.
     #[must_use]
     pub fn advance(self, advance: Duration) -> Self {
         Self { advance: Some(advance), ..self }

@@ -1,8 +1,8 @@
 //! What conformance/flows cannot show of cancels, restarts and stays: Rust's dropped code, typed bodies and timeouts.
 
 use std::future::pending;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::Context;

@@ -80,7 +80,7 @@ pub(super) struct State {
     pub journal: Journal,
     /// The patches that the run has asked for, by their steps.
     pub patches: HashMap<String, Arc<Patch>>,
-    /// The listed steps that have a result but no entry, as 0.5.0 has stored them. A patch removes those that are taken.
+    /// The listed steps that have a result but no entry, as those of 0.5.0 do. A patch removes those that are taken.
     pub unjournaled: Vec<String>,
     /// The jobs of closed steps, for the calls of `results` that have yet to come.
     pub read_ahead: HashMap<String, Vec<QueueStepJob>>,
@@ -247,7 +247,7 @@ impl Scope {
         }
         if !succeeded {
             self.job.interruptions.check_journal(Trigger::Failure);
-            // The code's error has any type, and may be a cancellation. The job ends as cancelled only if that is stored.
+            // The code's error has any type, and may be a cancellation. The job ends as cancelled once that is stored.
             let cancelled = self.view(|state| state.failures.iter().rposition(|failure| failure.is_cancellation));
             return match cancelled {
                 Some(last) if self.job.interruptions.diverged().is_none() => self.store_failures(last + 1).await,
