@@ -44,6 +44,10 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
 
         public bool Added { get; init; }
 
+        public bool Shield { get; init; }
+
+        public long UntilMs { get; init; }
+
         public string[] Children { get; init; } = [];
 
         public bool AllowFailure { get; init; }
@@ -55,9 +59,11 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
         public TimeSpan Time => TimeSpan.FromMilliseconds(TimeoutMs);
 
         public TimeSpan? Timeout => TimeoutMs == 0 ? null : Time;
+
+        public DateTimeOffset? Until => UntilMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(UntilMs);
     }
 
-    /// <summary>Consumes until standard input ends.</summary>
+    /// <summary>Consumes until standard input ends, or until SIGTERM.</summary>
     public static async Task RunAsync(string url, string address)
     {
         var world = IPEndPoint.Parse(address);
@@ -66,8 +72,10 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
             "queue://flows/test/*",
             (job, cancelled) => new FlowWorker(client, world, job, cancelled).HandleAsync(),
             new() { Concurrency = 32, Reservation = TimeSpan.FromSeconds(5) });
+        Task signalled = client.RunUntilSignalAsync();
         Console.WriteLine("ready");
-        await Task.Factory.StartNew(Console.In.ReadToEnd, TaskCreationOptions.LongRunning);
+        Task inputEnded = Task.Factory.StartNew(Console.In.ReadToEnd, TaskCreationOptions.LongRunning);
+        await await Task.WhenAny(signalled, inputEnded);
     }
 
     private async Task HandleAsync() => await RunAsync((await AskAsync("", [], cancelled)).Ops ?? [], []);
@@ -93,11 +101,15 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
                 "flow" => OpenAsync(op, trace),
                 "step" => StepAsync(op, trace),
                 "try" => TryAsync(op, trace),
+                "guard" => GuardAsync(op, trace),
+                "restart" => Flow.RestartAsync(op.Name),
+                "now" => NowAsync(trace),
                 "all" => AllAsync(op, trace),
                 "race" => RaceAsync(op, trace),
                 "pause" => PauseAsync(op),
                 "patched" => PatchedAsync(op, trace),
                 "removed" => Removed(op),
+                "sleep" when op.Until is { } until => Flow.SleepUntilAsync(op.Name, until),
                 "sleep" => Flow.SleepAsync(op.Name, op.Time),
                 "wait" => WaitAsync(op, trace),
                 "first" => FirstAsync(op, trace),
@@ -116,7 +128,8 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
 
     private async Task StepAsync(Op op, List<string> trace)
     {
-        var options = new StepOptions { Attempts = op.Attempts, Timeout = op.Time, Added = op.Added };
+        var options =
+            new StepOptions { Attempts = op.Attempts, Timeout = op.Time, Added = op.Added, Shield = op.Shield };
         Task<string> step = Flow.StepAsync(op.Name, CallAsync, options);
         try
         {
@@ -158,6 +171,23 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
             if (op.Rethrow) throw;
         }
     }
+
+    private async Task GuardAsync(Op op, List<string> trace)
+    {
+        try
+        {
+            await RunAsync(op.Body, trace);
+        }
+        catch (FlowCancelledException)
+        {
+            trace.Add("cancelled");
+            await RunAsync(op.Catch, trace);
+            if (op.Rethrow) throw;
+        }
+    }
+
+    private async Task NowAsync(List<string> trace) =>
+        trace.Add($"now={(await Flow.NowAsync()).ToUnixTimeMilliseconds()}");
 
     /// <summary>Starts the branches, each of which returns its own entries.</summary>
     private Task<string[]>[] Start(Op op, List<string> trace, SemaphoreSlim? slots = null) =>
@@ -215,12 +245,19 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
 
     private async Task WaitAsync(Op op, List<string> trace)
     {
-        string? value = (await Flow.WaitAsync<string>(op.Name, op.Timeout))?.Value;
-        trace.Add(value is null ? $"{op.Name} timed out" : $"{op.Name}={value}");
+        FlowSignal<string>? signal = await (op.Until is { } until
+            ? Flow.WaitUntilAsync<string>(op.Name, until)
+            : Flow.WaitAsync<string>(op.Name, op.Timeout));
+        trace.Add(signal is null ? $"{op.Name} timed out" : $"{op.Name}={signal.Value}");
     }
 
-    private async Task FirstAsync(Op op, List<string> trace) => trace.Add(
-        await Flow.FirstAsync<string>(op.Names, op.Timeout) is { } won ? $"{won.Name}={won.Value}" : "first timed out");
+    private async Task FirstAsync(Op op, List<string> trace)
+    {
+        FlowSignal<string>? won = await (op.Until is { } until
+            ? Flow.FirstUntilAsync<string>(op.Names, until)
+            : Flow.FirstAsync<string>(op.Names, op.Timeout));
+        trace.Add(won is null ? "first timed out" : $"{won.Name}={won.Value}");
+    }
 
     private Task SendAsync(Op op) => Flow.SendAsync(op.Name, async (parent, cancellationToken) =>
     {

@@ -116,6 +116,16 @@ public sealed class ExampleTests : IDisposable
     }
 
     [Fact]
+    public void TheAgentCleansUpAndTheSubscriptionBillsForThreeYears()
+    {
+        var environment = new Dictionary<string, string> { [Wire.Defaults.UrlEnvironment] = Url };
+        string[] printed =
+            ["the cancelled agent has closed its box", "the late approval is rejected", "billed 36 months"];
+        string output = RealBroker.Run("dotnet", ".", environment, Program("Guides"), "flow-lives");
+        Assert.Equal(printed, output.TrimEnd().Split(Environment.NewLine));
+    }
+
+    [Fact]
     public void OpenTelemetryHasSpansAndMetrics()
     {
         var environment = new Dictionary<string, string> { [Wire.Defaults.UrlEnvironment] = Url };

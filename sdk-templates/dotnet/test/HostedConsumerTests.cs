@@ -88,6 +88,16 @@ public sealed class HostedConsumerTests : IAsyncLifetime
             Task.CompletedTask;
     }
 
+    private sealed class LongFlow(Work work, Unit unit) : IJobHandler
+    {
+        public Task HandleAsync(QueueMessage message, CancellationToken cancellationToken) =>
+            message.FlowAsync(async flow =>
+            {
+                work.Started.Writer.TryWrite(unit);
+                for (int turn = 0; turn < 1000; turn++) await flow.StepAsync("turn", work.Gate.Task.WaitAsync);
+            });
+    }
+
     private sealed class Incomplete(Uri unregistered) : IJobHandler
     {
         public Task HandleAsync(QueueMessage message, CancellationToken cancellationToken) =>
@@ -96,6 +106,21 @@ public sealed class HostedConsumerTests : IAsyncLifetime
 
     private Task<ulong> SendAsync(string route = Jobs) =>
         new TypedQueue<Order>(_client, route).SendAsync(Tea, new() { KeepFinished = TimeSpan.FromHours(1) });
+
+    [Fact]
+    public async Task AStoppingHostHandsAFlowOverBetweenSteps()
+    {
+        _builder.Services.AddFitzConsumer<LongFlow>(Jobs);
+        using IHost host = _builder.Build();
+        await host.StartAsync();
+        ulong id = await SendAsync();
+        await _work.NextAsync();
+        Task stopped = host.StopAsync();
+        _work.Gate.SetResult();
+        await stopped.WaitAsync(Patience);
+        QueueJobRecord job = await _client.Queue.GetAsync(Jobs, id);
+        Assert.Equal((QueueJobState.Ready, 0u, ""), (job.State, job.Attempts, job.LastError));
+    }
 
     [Fact]
     public async Task EachJobOfEachConsumerHasItsOwnScope()

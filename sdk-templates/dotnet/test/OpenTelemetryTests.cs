@@ -93,6 +93,88 @@ public sealed class OpenTelemetryTests : IDisposable
     }
 
     [Fact]
+    public async Task EachTryOfAStepHasASpanAndAReplayHasNone()
+    {
+        await using FitzClient client = await FitzClient.ConnectAsync(_broker.Url);
+        List<Activity?> current = [];
+        await client.Queue.ConsumeAsync(Jobs, (job, _) => job.FlowAsync(async flow =>
+        {
+            await flow.NowAsync();
+            await flow.StepAsync("charge", _ =>
+            {
+                current.Add(Activity.Current);
+                return current.Count == 1 ? Task.FromException(new IOException("declined")) : Task.CompletedTask;
+            });
+            await flow.SleepAsync("pause", TimeSpan.FromHours(1));
+        }));
+        await FlowRunner.RunFlowAsync(client, Jobs, await client.Queue.SendAsync(Jobs, ""));
+        await client.DrainAsync();
+
+        Activity[] tries = Array.FindAll(Spans(), span => span.DisplayName == "fitz.step");
+        Activity run = Spans().First(span => span.Kind == ActivityKind.Consumer);
+        Assert.Equal(current, tries);
+        Assert.All(tries, span => Assert.Equal((ActivityKind.Internal, run.SpanId), (span.Kind, span.ParentSpanId)));
+        Assert.Equal(
+            ["charge 1 IOException", "charge 2 "],
+            tries.Select(span => $"{span.GetTagItem(StepNameAttribute)} {span.GetTagItem(StepTryAttribute)} "
+                + span.GetTagItem(ErrorTypeAttribute)));
+        Assert.DoesNotContain(Series(OperationDurationMetric), tags => Equals(tags[OperationAttribute], "step"));
+    }
+
+    [Fact]
+    public async Task AFailureIsLoggedInTheSpanOfItsHandler()
+    {
+        var log = new SpanOfFailure();
+        await using FitzClient client =
+            await FitzClient.ConnectAsync(new FitzClientOptions { Url = _broker.Url, Logger = log });
+        Activity? handling = null;
+        await client.Queue.ConsumeAsync(Jobs, (_, _) =>
+        {
+            handling = Activity.Current;
+            throw new IOException("no stock");
+        });
+        await client.Queue.SendAsync(Jobs, "", new() { MaxAttempts = 1 });
+        Activity? logged = await log.Span.Task.WaitAsync(Patience);
+        Assert.NotNull(logged);
+        Assert.Same(handling, logged);
+    }
+
+    private sealed class SpanOfFailure : ILogger
+    {
+        public Deferred<Activity?> Span { get; } = new();
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Error;
+
+        void ILogger.Log<TState>(
+            LogLevel level, EventId id, TState state, Exception? error, Func<TState, Exception?, string> format) =>
+            Span.TrySetResult(Activity.Current);
+    }
+
+    [Fact]
+    public async Task TheMetricsOfJobsNameTheirQueueAndNotTheSelector()
+    {
+        const string Other = "queue://a/b/other";
+        await using FitzClient client = await FitzClient.ConnectAsync(_broker.Url);
+        await client.Queue.SendAsync(Other, "");
+        await Assert.Single(await client.Queue.ReceiveAsync("queue://a/b/*")).CompleteAsync();
+        await client.Queue.ConsumeAsync("queue://a/b/*", (_, _) => Task.CompletedTask);
+        ulong id = await client.Queue.SendAsync(Jobs, "", new() { KeepFinished = TimeSpan.FromHours(1) });
+        await client.Queue.WaitAsync(Jobs, id, Patience);
+        await client.DrainAsync();
+
+        Assert.Equal([Jobs, Other], Queues(ConsumedMessagesMetric));
+        Assert.Equal([Jobs, Other], Queues(SentMessagesMetric));
+        Assert.Equal([Jobs], Queues(ProcessDurationMetric));
+
+        IEnumerable<string> Queues(string metric) => Series(metric)
+            .Where(tags => Equals(tags[ServerPortAttribute], new Uri(_broker.Url).Port))
+            .Select(tags => $"{tags[DestinationAttribute]}").Order();
+    }
+
+    [Fact]
     public async Task AnOptionLeavesTheRouteOutOfEveryName()
     {
         await using FitzClient client =

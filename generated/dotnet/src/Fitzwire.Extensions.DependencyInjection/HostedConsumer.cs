@@ -81,6 +81,7 @@ internal sealed partial class HostedConsumer : IHostedService, IDisposable
             QueueConsumer consumer = await starting.ConfigureAwait(false);
             _consumer = consumer;
             await consumer.WaitAsync(_stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            consumer.HandOver();
             await consumer.DrainAsync(CancellationToken.None).ConfigureAwait(false); // throws the consumer's failure
         }
         catch (Exception error) when (

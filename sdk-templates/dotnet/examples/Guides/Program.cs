@@ -20,6 +20,7 @@ Func<FitzClient, Task>? run = args switch
     ["queue"] => Queues.RunAsync,
     ["flow"] => Flows.RunAsync,
     ["flow-tests"] => FlowTests.RunAsync,
+    ["flow-lives"] => FlowLivesTests.RunAsync,
     ["job"] => Jobs.RunAsync,
     ["message"] => Messages.RunAsync,
     ["stream"] => Streams.RunAsync,

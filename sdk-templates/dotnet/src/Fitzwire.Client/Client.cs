@@ -310,6 +310,8 @@ public partial class FitzClient : IAsyncDisposable, IDisposable
     /// call.
     /// </summary>
     /// <remarks>
+    /// Unlike a drain that the program calls, it hands flows over: their running steps finish, no other begins, and
+    /// their jobs are released for another worker without using an attempt.
     /// If a consumer has stopped with an error, it drains the others and throws that error. If the client is closed
     /// first, it throws <see cref="ConnectionClosedException"/>, or <see cref="AuthException"/> if its fixed JWT has
     /// expired. Otherwise it fails with <c>outbox.abandoned</c> as <see cref="DisposeAsync"/> does. It logs a warning

@@ -31,6 +31,7 @@ internal static class Signals
         var closed = new Deferred();
         using IDisposable ended = engine.Life.Token.OnCancelled(engine.Loop, closed.SetResult);
         Consumers consumers = engine.State<Consumers>();
+        consumers.Signalled = stop.Task;
         Task<Exception> failed = consumers.Failed.Task;
         FitzEvent subject = new(FitzTelemetry.SystemName, "client");
         bool isIdle = consumers.Running.Count == 0 && engine.State<RpcSessions>().Workers.Count == 0;

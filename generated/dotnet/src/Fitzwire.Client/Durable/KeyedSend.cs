@@ -33,15 +33,15 @@ internal static class KeyedSend
         return fits ? request : (TRequest)(object)(failed with { Causes = null, Trace = null });
     }
 
-    /// <summary>Drops the entry of a flow's call if the session's broker has no journals.</summary>
-    private static TRequest Supported<TRequest>(Session session, TRequest request)
+    /// <summary>Drops the fields of a flow's request that are of no use to a broker without journals.</summary>
+    public static TRequest Supported<TRequest>(Session session, TRequest request)
     {
         if (session.Capabilities.HasFlag(Capability.FlowJournal)) return request;
         return request switch
         {
-            QueueSetStepRequest value => (TRequest)(object)(value with { Call = null }),
+            QueueSetStepRequest value => (TRequest)(object)(value with { Call = null, Generation = null }),
             QueueFailStepRequest failure => (TRequest)(object)(failure with { Call = null }),
-            QueueAwaitStepRequest wait => (TRequest)(object)(wait with { Call = null }),
+            QueueAwaitStepRequest wait => (TRequest)(object)(wait with { Call = null, Stay = null }),
             _ => request,
         };
     }
@@ -81,6 +81,11 @@ internal static class KeyedSend
             catch (FitzException error) when (call is not null && Failures.IsLost(error))
             {
                 lost = error;
+                // The first request may have stayed, which the resend must end.
+                if (ofFlow && request is QueueAwaitStepRequest wait)
+                {
+                    request = (TRequest)(object)(wait with { Stay = null });
+                }
                 notAfter ??= Units.Min(timeout, call.Sent + Defaults.QueueKeyedResend);
             }
             catch (FitzException error) when (lost is not null)

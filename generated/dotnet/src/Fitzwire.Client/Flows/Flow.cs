@@ -22,9 +22,10 @@ public sealed record FlowSignal<T>(string Name, T Value);
 /// <remarks>
 /// Values are JSON unless a call has a codec, which trimmed and native AOT programs need. A <c>byte[]</c> or
 /// <c>ReadOnlyMemory&lt;byte&gt;</c> is stored as it is, and a <c>string</c> can also be read from plain text. A value
-/// that does not decode ends the flow with <c>payload.invalid</c>.
+/// that does not decode ends the flow with <c>payload.invalid</c>. After a graceful cancel of the job, a step, send or
+/// wait throws <see cref="FlowCancelledException"/>.
 /// </remarks>
-public sealed class Flow
+public sealed partial class Flow
 {
     private readonly FlowScope _scope;
     private readonly FlowRequests _requests;
@@ -70,6 +71,10 @@ public sealed class Flow
     /// <exception cref="StepFailedException">
     /// The last try has failed. Once the flow continues after this, every later run gets the same exception.
     /// </exception>
+    /// <exception cref="FlowCancelledException">
+    /// The job has a graceful cancel, and the step has no <see cref="StepOptions.Shield"/>. That cancels a running
+    /// function, whose value still counts if it comes within 5 seconds (<c>queue_timeout_grace</c>).
+    /// </exception>
     [RequiresUnreferencedCode(JsonRules.Reflects)]
     [RequiresDynamicCode(JsonRules.Reflects)]
     public Task<T> StepAsync<T>(string name, Func<CancellationToken, Task<T>> run, StepOptions? options = null) =>
@@ -86,10 +91,10 @@ public sealed class Flow
             var values = new Coding<T>(StepCodecs.OfStep(codec), Route);
             return _requests.StepAsync(call, run is null ? null : TryAsync, options ?? new());
 
-            async Task<Func<byte[]>> TryAsync(CancellationToken cancellationToken)
+            async Task<Encoded> TryAsync(CancellationToken cancellationToken)
             {
                 T value = await run(cancellationToken);
-                return () => Encode(call, values, value);
+                return Encoded.Of(call.Step, value, one => values.Encode(one));
             }
         }
     }
@@ -100,10 +105,10 @@ public sealed class Flow
         return _scope.CallAsync(
             name, call => _requests.StepAsync(call, run is null ? null : TryAsync, options ?? new()), _ => true);
 
-        async Task<Func<byte[]>> TryAsync(CancellationToken cancellationToken)
+        async Task<Encoded> TryAsync(CancellationToken cancellationToken)
         {
             await run(cancellationToken);
-            return () => [];
+            return default;
         }
     }
 
@@ -130,11 +135,11 @@ public sealed class Flow
     /// </remarks>
     /// <param name="name">The name of the send or signal.</param>
     /// <param name="timeout">
-    /// Counts from the first run that waits here. It is rounded up to milliseconds, and is at most a year. Null sets
-    /// none.
+    /// Counts from the first run that waits here. It is rounded up to milliseconds, and is at most 100 years
+    /// (<c>queue_flow_wait_ms_max</c>). Null sets none.
     /// </param>
     public Task<FlowSignal?> WaitAsync(string name, TimeSpan? timeout = null) =>
-        _scope.CallAsync(name, call => _requests.WaitAsync(call, timeout), SignalOf);
+        _scope.CallAsync(name, call => _requests.WaitAsync(call, new(timeout)), SignalOf);
 
     /// <summary>Is <see cref="WaitAsync(string, TimeSpan?)"/> for a signal with a value.</summary>
     [RequiresUnreferencedCode(JsonRules.Reflects)]
@@ -144,14 +149,14 @@ public sealed class Flow
 
     /// <summary>Is a wait whose value a codec decodes.</summary>
     public Task<FlowSignal<T>?> WaitAsync<T>(string name, TimeSpan? timeout, ICodec<T> codec) =>
-        _scope.CallAsync(name, call => _requests.WaitAsync(call, timeout), call => SignalOf(call, codec));
+        _scope.CallAsync(name, call => _requests.WaitAsync(call, new(timeout)), call => SignalOf(call, codec));
 
     /// <summary>
     /// Suspends the job until a time has passed since a run first reached this call. A signal with the name wakes it
     /// early.
     /// </summary>
     public Task SleepAsync(string name, TimeSpan duration) =>
-        _scope.CallAsync(name, call => _requests.SleepAsync(call, duration), SignalOf);
+        _scope.CallAsync(name, call => _requests.SleepAsync(call, new(duration)), SignalOf);
 
     /// <summary>
     /// Waits for the first of several signals or sends, and returns it, or null after the timeout. The others remain
@@ -160,7 +165,7 @@ public sealed class Flow
     /// <param name="names">From 1 to 256 names (<c>queue_any_steps_max</c>).</param>
     /// <param name="timeout">As for a wait.</param>
     public Task<FlowSignal?> FirstAsync(IEnumerable<string> names, TimeSpan? timeout = null) =>
-        WaitForFirstAsync(names, timeout, SignalOf);
+        WaitForFirstAsync(names, new(timeout), SignalOf);
 
     /// <summary>Is <see cref="FirstAsync(IEnumerable{string}, TimeSpan?)"/> for signals with a value.</summary>
     [RequiresUnreferencedCode(JsonRules.Reflects)]
@@ -170,7 +175,7 @@ public sealed class Flow
 
     /// <summary>Waits for the first of several signals, whose value a codec decodes.</summary>
     public Task<FlowSignal<T>?> FirstAsync<T>(IEnumerable<string> names, TimeSpan? timeout, ICodec<T> codec) =>
-        WaitForFirstAsync(names, timeout, call => SignalOf(call, codec));
+        WaitForFirstAsync(names, new(timeout), call => SignalOf(call, codec));
 
     /// <summary>
     /// Lists the children that a wait with this name has waited for, in the order of sending, with their states and
@@ -224,11 +229,11 @@ public sealed class Flow
     /// </param>
     public void Removed(string name) => _scope.Remove(name ?? "");
 
-    private Task<T> WaitForFirstAsync<T>(IEnumerable<string> names, TimeSpan? timeout, Func<FlowCall, T> decode)
+    private Task<T> WaitForFirstAsync<T>(IEnumerable<string> names, WaitLimit limit, Func<FlowCall, T> decode)
     {
         string[] all = [.. (names ?? []).Select(name => name ?? "").Distinct()];
         string first = FlowRequests.NameOfFirst(all);
-        return _scope.CallAsync(first, call => _requests.FirstAsync(call, all, timeout), decode);
+        return _scope.CallAsync(first, call => _requests.FirstAsync(call, all, limit), decode);
     }
 
     private static FlowSignal? SignalOf(FlowCall call) => call.Value is null ? null : new(call.Name);
@@ -238,16 +243,4 @@ public sealed class Flow
 
     private T Decode<T>(FlowCall call, ICodec<T> codec) =>
         new Coding<T>(codec, Route).Decode(call.Value, Route, TypedSteps.Item(call.Step));
-
-    private static byte[] Encode<T>(FlowCall call, Coding<T> values, T value)
-    {
-        try
-        {
-            return values.Encode(value) ?? [];
-        }
-        catch (PayloadException error)
-        {
-            throw FlowCall.Rejection(call.Step, $"has a value that cannot be encoded: {error.Text}", error);
-        }
-    }
 }

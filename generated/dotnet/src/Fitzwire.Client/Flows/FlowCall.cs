@@ -32,6 +32,9 @@ internal sealed class FlowCall(string name, bool isOrdered, Task task, Action<Fl
     /// <summary>Whether the journal neither records nor holds it .</summary>
     public bool IsAdded { get; set; }
 
+    /// <summary>Whether it is a step that no graceful cancel ends.</summary>
+    public bool IsShielded { get; set; }
+
     /// <summary>Whether its function has begun, or its wait has asked the broker.</summary>
     public bool HasBegun { get; set; }
 
@@ -49,8 +52,8 @@ internal sealed class FlowCall(string name, bool isOrdered, Task task, Action<Fl
     /// <summary>The file of the step's value, until that is fetched. Later results wait for it.</summary>
     public Wire.QueueValueFile? Unfetched { get; set; }
 
-    /// <summary>The step's failure, or that of its last try while it has no result.</summary>
-    public StepFailedException? Failure { get; set; }
+    /// <summary>Its failure or graceful cancel, or the failure of its last try while it has no result.</summary>
+    public ICallFailure? Failure { get; set; }
 
     /// <summary>What has kept it from getting a result.</summary>
     public Exception? Error { get; set; }
@@ -61,7 +64,7 @@ internal sealed class FlowCall(string name, bool isOrdered, Task task, Action<Fl
     /// <summary>How many results had been returned when its send's function began. Null: there was none.</summary>
     public int? SentAfter { get; set; }
 
-    public void Return() => complete(this, Failure);
+    public void Return() => complete(this, (Exception?)Failure);
 
     public void Throw(Exception error) => complete(this, error);
 
@@ -84,7 +87,7 @@ internal enum FlowCallKind
     /// <summary>A step whose stored failure says that an earlier run has cancelled it .</summary>
     Abandoned,
 
-    /// <summary>A wait, a sleep or <c>first</c>.</summary>
+    /// <summary>A wait, a sleep, <c>first</c> or a restart.</summary>
     Wait,
 
     Results,

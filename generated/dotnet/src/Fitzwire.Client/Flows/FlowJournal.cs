@@ -20,7 +20,7 @@ internal sealed class FlowJournal(Clock clock)
     private readonly List<CallKey> _pooled = []; // the threaded steps and sends, in the listing's order
     private readonly Dictionary<string, int> _pooledThrough = []; // how many of them are listed up to each step
     private readonly HashSet<CallKey> _skipped = []; // those that are unreached, and precede a reached wait
-    private readonly TimeSpan _began = clock.Now;
+    private TimeSpan _began = clock.Now;
     private CallKey _last = new("", IsWait: false); // the call whose result was returned last
     private TimeSpan _lastAt;
     private int _unthreaded; // among the unreached entries
@@ -106,6 +106,9 @@ internal sealed class FlowJournal(Clock clock)
             Late = (ulong)Math.Min(Units.CeilingMs(late), Bounds.QueueRetryDelayMsMax),
         };
     }
+
+    /// <summary>Starts the run's age again.</summary>
+    public void ResetAge() => _began = clock.Now;
 
     /// <summary>Notes that the code gets the result of a call.</summary>
     public void Returned(CallKey key)

@@ -15,45 +15,19 @@ internal sealed class FlowRequests(FlowScope scope)
         (one, other) => Encoding.UTF8.GetBytes(one).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other)));
 
     private readonly FlowNames _names = scope.Names;
+    private ClosedChildren? _closedChildren;
 
     private FlowResults Results => scope.Results;
 
     private Reservation Held => scope.Job.Reservation;
 
-    /// <summary>Gets a step's result. Its function returns what encodes the value.</summary>
-    public async Task StepAsync(
-        FlowCall call, Func<CancellationToken, Task<Func<byte[]>>>? function, StepOptions options)
+    /// <summary>Gets the result of a step with a function of the program.</summary>
+    public Task StepAsync(FlowCall call, Func<CancellationToken, Task<Encoded>>? function, StepOptions options)
     {
-        scope.BeginFunction(call);
-        call.Step = _names.Step(call.Name, call.IsOrdered);
+        (call.IsAdded, call.IsShielded) = (options.Added, options.Shield);
+        BeginStep(call);
         var tries = new StepTries(scope, call, function ?? throw NoFunction(call), options);
-        call.IsAdded = options.Added;
-        scope.Reach(call);
-        if (Results.Listed(call.Step) is { Closed: true } listed)
-        {
-            await TakeResultAsync(call, listed);
-            Results.AddListed(call);
-            await FetchAsync(call);
-            return;
-        }
-        if (await ReadAsync(call) is { } stored && !IsUnused(stored))
-        {
-            await TakeResultAsync(call, stored);
-            Results.AddNew(call);
-            await FetchAsync(call);
-            return;
-        }
-        (byte[]? value, call.Failure) = await tries.RunAsync();
-        if (value is null)
-        {
-            scope.HoldFailure(call);
-            return;
-        }
-        await Results.WriteAsync(async () =>
-        {
-            call.Value = await CheckpointOf(call).StoreAsync(value, scope.Working);
-            Results.AddNew(call);
-        });
+        return FinishStepAsync(call, _ => tries.RunAsync());
     }
 
     /// <summary>Gets the job's first answer for a patch, whose step this call has as its name .</summary>
@@ -63,8 +37,66 @@ internal sealed class FlowRequests(FlowScope scope)
         Wire.QueueStep? listed = Results.Listed(call.Name);
         bool isPatched = listed is { Call: not null }
             || !(scope.Journal.Holds(isThreaded: false) || Results.HasUntakenStep(_names));
-        byte[] answer = PatchCodec.Instance.Encode(isPatched);
-        return StepAsync(call, _ => Task.FromResult<Func<byte[]>>(() => answer), new() { Added = !isPatched });
+        call.IsAdded = !isPatched;
+        return OwnStepAsync(call, _ => PatchCodec.Instance.Encode(isPatched));
+    }
+
+    /// <summary>Gets the time on the job's clock at the first read of this step .</summary>
+    public Task NowAsync(FlowCall call)
+    {
+        call.IsShielded = true;
+        return OwnStepAsync(call, read => read.Clock is { } now
+            ? ClockCodec.Instance.Encode(Conversions.Instant(now))
+            : throw Failures.Of(ErrorCodes.ConnUnsupported, "the broker lacks the capability flow_journal"));
+    }
+
+    /// <summary>Gets the result of a step that has no function, because the SDK knows its value.</summary>
+    private Task OwnStepAsync(FlowCall call, Func<QueueStepsReply, byte[]> value)
+    {
+        BeginStep(call);
+        return FinishStepAsync(call, read =>
+        {
+            scope.CheckOpen();
+            return Task.FromResult<(byte[]?, ICallFailure?)>((value(read), null));
+        });
+    }
+
+    private void BeginStep(FlowCall call)
+    {
+        scope.BeginFunction(call);
+        call.Step = _names.Step(call.Name, call.IsOrdered);
+    }
+
+    /// <summary>Takes a step's stored result, or else has a new one made after the step's read.</summary>
+    private async Task FinishStepAsync(FlowCall call, Func<QueueStepsReply, Task<(byte[]?, ICallFailure?)>> run)
+    {
+        scope.Reach(call);
+        if (Results.Listed(call.Step) is { Closed: true } listed)
+        {
+            await TakeResultAsync(call, listed);
+            Results.AddListed(call);
+            await FetchAsync(call);
+            return;
+        }
+        if (await ReadAsync(call) is not { } read) return;
+        if (read.Steps is [var stored] && !IsUnused(stored))
+        {
+            await TakeResultAsync(call, stored);
+            Results.AddNew(call);
+            await FetchAsync(call);
+            return;
+        }
+        (byte[]? value, call.Failure) = await run(read);
+        if (value is null)
+        {
+            scope.HoldFailure(call);
+            return;
+        }
+        await Results.WriteAsync(async turn =>
+        {
+            call.Value = await CheckpointOf(call).StoreAsync(value, turn, scope.Working);
+            Results.AddNew(call);
+        });
     }
 
     private async Task TakeResultAsync(FlowCall call, Wire.QueueStep stored)
@@ -74,10 +106,17 @@ internal sealed class FlowRequests(FlowScope scope)
             TimeSpan limit = Units.Time(abandoned.RanFor, 1) + scope.Journal.Patience;
             await scope.AbandonAsync(call, OutlastFetchesAsync(limit));
         }
-        if (stored.Failure is { } failure) call.Failure = new(call.Step, failure) { IsStored = true };
+        if (stored.Cancelled is true) call.Failure = StoredCancel(call, stored);
+        else if (stored.Failure is { } failure) call.Failure = StoredFailure(call, failure);
         else if (stored.ValueFile is { } file) call.Unfetched = file;
         else call.Value = stored.Value ?? throw OtherKind(call);
     }
+
+    private static StepFailedException StoredFailure(FlowCall call, Wire.QueueStepFailure failure) =>
+        new(call.Step, failure) { IsStored = true };
+
+    private static FlowCancelledException StoredCancel(FlowCall call, Wire.QueueStep? stored) =>
+        new(call.Step, stored?.Failure?.StillRunning ?? false) { IsStored = true };
 
     /// <summary>
     /// Waits for a time, which starts again if a fetch has run during it: that may delay a race's winner.
@@ -120,15 +159,16 @@ internal sealed class FlowRequests(FlowScope scope)
         }
         if (Results.Listed(call.Step) is { } listed && (listed.Closed is true || listed.Jobs > 0))
         {
-            if (!HasChildren(listed)) throw OtherKind(call);
+            TakeSend(call, listed);
             Results.AddListed(call);
             return;
         }
-        Wire.QueueStep? stored = await ReadAsync(call);
+        if (await ReadAsync(call) is not { } read) return;
+        Wire.QueueStep? stored = read.Steps is [var step] ? step : null;
         call.SentAfter = Results.ResultCount;
         if (stored is null || IsUnused(stored))
         {
-            (Task<bool> run, _) = await scope.RunFunctionAsync(call, SendChildrenAsync, TimeSpan.Zero);
+            (Task<bool> run, _) = await scope.RunFunctionAsync(call, SendChildrenAsync, TimeSpan.Zero, default);
             try
             {
                 await run;
@@ -144,7 +184,7 @@ internal sealed class FlowRequests(FlowScope scope)
             stored = await CheckpointOf(call).FindAsync(scope.Working);
         }
         if (stored is null || IsUnused(stored)) throw FlowCall.Rejection(call.Step, Defaults.FlowSentNothingMessage);
-        if (!HasChildren(stored)) throw OtherKind(call);
+        TakeSend(call, stored);
         Results.AddNew(call);
 
         async Task<bool> SendChildrenAsync(CancellationToken cancellationToken)
@@ -152,6 +192,13 @@ internal sealed class FlowRequests(FlowScope scope)
             await function(new(Held.Route, Held.Id, call.Step), cancellationToken);
             return true;
         }
+    }
+
+    /// <summary>Takes the result of a send. If its step has children, a cancel belongs to their wait .</summary>
+    private static void TakeSend(FlowCall call, Wire.QueueStep stored)
+    {
+        if (HasChildren(stored)) return;
+        call.Failure = stored.Cancelled is true ? StoredCancel(call, stored) : throw OtherKind(call);
     }
 
     /// <summary>Returns the step whose failure records that a send lacks some of its children .</summary>
@@ -176,22 +223,22 @@ internal sealed class FlowRequests(FlowScope scope)
         await new Checkpoint(scope.Job, IncompleteMark(call)).FailAsync(failure, null, null, scope.Working);
     }
 
-    public Task WaitAsync(FlowCall call, TimeSpan? timeout)
+    public Task WaitAsync(FlowCall call, WaitLimit limit)
     {
         _names.CheckGetsSignal(call.Name);
-        return SleepAsync(call, timeout);
+        return SleepAsync(call, limit);
     }
 
     /// <summary>Is a wait that does not depend on a signal.</summary>
-    public async Task SleepAsync(FlowCall call, TimeSpan? timeout)
+    public async Task SleepAsync(FlowCall call, WaitLimit limit)
     {
         call.Step = _names.Wait(call.Name, call.IsOrdered);
         await scope.BeginWaitAsync(call);
-        call.Value = await AwaitStepAsync(call, timeout);
+        call.Value = await AwaitStepAsync(call, limit);
         Results.AddNew(call);
     }
 
-    public async Task FirstAsync(FlowCall call, string[] names, TimeSpan? timeout)
+    public async Task FirstAsync(FlowCall call, string[] names, WaitLimit limit)
     {
         if (names.Length == 0) throw FlowCall.Rejection(null, "first needs at least one name");
         foreach (string name in names) _names.CheckGetsSignal(name);
@@ -199,13 +246,13 @@ internal sealed class FlowRequests(FlowScope scope)
         if (steps.Distinct().Count() < steps.Length) throw FlowCall.Rejection(call.Name, Defaults.FlowNameTakenMessage);
         call.Step = _names.Use(call.Name, call.IsOrdered);
         await scope.BeginWaitAsync(call);
-        if (await AwaitStepAsync(call, timeout, steps) is { } winner)
+        if (await AwaitStepAsync(call, limit, steps) is { } winner)
         {
             int index = Array.IndexOf(steps, Encoding.UTF8.GetString(winner));
             call.Name = index >= 0 ? names[index] : throw OtherKind(call);
             call.Step = _names.Wait(call.Name, call.IsOrdered);
             call.Entry = null; // the entry of the race stands for this wait too
-            call.Value = await AwaitStepAsync(call, null);
+            call.Value = await AwaitStepAsync(call, default);
         }
         Results.AddNew(call);
     }
@@ -219,22 +266,33 @@ internal sealed class FlowRequests(FlowScope scope)
         call.Step = _names.Awaited(call.Name);
         call.Kind = FlowCallKind.Results;
         Results.AddChildren(call);
+        if (Results.Listed(call.Step) is { Closed: true })
+        {
+            _closedChildren ??= new(Held);
+            call.Children = await _closedChildren.FindAsync(call.Step, scope.Open);
+            if (call.Children is not null) return;
+        }
         List<QueueStepJob> children = [];
         await foreach (QueueStepJob child in ValuesOf(call).JobsAsync(scope.Open)) children.Add(child);
         call.Children = children;
     }
 
-    /// <summary>Returns the step's value, or null after its timeout. It throws if the job is suspended.</summary>
-    private async Task<byte[]?> AwaitStepAsync(FlowCall call, TimeSpan? timeout, string[]? any = null)
+    /// <summary>
+    /// Returns the step's value, or null after its timeout or a graceful cancel, which becomes the call's failure. It
+    /// throws if the job is suspended.
+    /// </summary>
+    private async Task<byte[]?> AwaitStepAsync(FlowCall call, WaitLimit limit, string[]? any = null)
     {
-        if (Results.Listed(call.Step) is { Closed: true } listed)
+        Wire.QueueStep? listed = Results.Listed(call.Step);
+        if (listed is { Cancelled: true }) return CancelWait(call);
+        if (listed is { Closed: true })
         {
             if (listed.Failure is not null) throw OtherKind(call);
             if (listed.ValueFile is { } file) return await ValuesOf(call).FetchAsync(file, scope.Open);
             return listed.TimedOut ? null : listed.Value ?? [];
         }
-        call.FailuresSeen = Results.FailureCount; // also those that were returned while the wait held back
-        if (timeout is null && Awaiters.IsRacedOrTimed(call.Task))
+        call.FailuresSeen = Results.FailuresBefore(call);
+        if (limit.IsNone && Awaiters.IsRacedOrTimed(call.Task))
         {
             throw FlowCall.Rejection(call.Step, Defaults.FlowTimerAroundWaitMessage);
         }
@@ -242,19 +300,33 @@ internal sealed class FlowRequests(FlowScope scope)
         await StoreFailuresAsync(call);
         while (Held.IsWaiting) await Held.Waiting; // a replay can overlap two waits that an earlier run has not
         call.HasBegun = true;
-        return await new StepWait(scope.Job, call.Step) { Any = any, Entry = call.Entry }.RunAsync(timeout);
+        var wait = new StepWait(scope.Job, call.Step) { Any = any, Entry = call.Entry };
+        byte[]? value = await wait.RunAsync(limit);
+        if (!wait.IsCancelled) return value;
+        scope.Cancel.Notice();
+        return CancelWait(call);
+    }
+
+    /// <summary>Fails a wait whose step the broker has marked, and returns its lack of a value.</summary>
+    private static byte[]? CancelWait(FlowCall call)
+    {
+        call.Failure = StoredCancel(call, null);
+        return null;
     }
 
     /// <summary>
     /// Reads a step and stores its entry before its function runs. That follows the calls of earlier runs, and the work
-    /// that this function may undo.
+    /// that this function may undo. Null: a graceful cancel has ended the call, and is held like a failure.
     /// </summary>
-    private async Task<Wire.QueueStep?> ReadAsync(FlowCall call)
+    private async Task<QueueStepsReply?> ReadAsync(FlowCall call)
     {
         if (!call.IsAdded) await scope.WaitForJournalAsync(call);
         await scope.JoinCallsBeforeFailureAsync(call);
         await StoreFailuresAsync(call);
-        return await CheckpointOf(call).FindAsync(scope.Working);
+        if (await scope.AskToBeginAsync(call) is { } read) return read;
+        call.Failure = new FlowCancelledException(call.Step);
+        scope.HoldFailure(call);
+        return null;
     }
 
     private async Task StoreFailuresAsync(FlowCall call)

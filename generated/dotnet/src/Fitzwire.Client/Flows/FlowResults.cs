@@ -17,16 +17,20 @@ internal sealed class FlowResults(Job job, FlowJournal journal)
     private readonly PriorityQueue<FlowCall, (long Rank, long Arrival)> _added = new(); // the journal holds none
     private readonly Queue<string> _unjournaled = new(); // the steps that have a result or jobs, but no entry
     private readonly List<(FlowCall Call, string? Follows)> _failures = []; // new ones that were returned
-    private Task _lastWrite = Task.CompletedTask;
+    private WriteTurn? _lastWrite;
     private string? _lastReturned;
     private long _arrivals;
     private int _failuresStored;
+    private int? _firstCancel; // the index of the first graceful cancel among the failures
 
     /// <summary>How many results have been returned.</summary>
     public int ResultCount { get; private set; }
 
     /// <summary>How many new failures have been returned.</summary>
     public int FailureCount => _failures.Count;
+
+    /// <summary>Whether the code has got a graceful cancel, and that is not stored yet.</summary>
+    public bool HasUnstoredCancel => _firstCancel >= _failuresStored;
 
     /// <summary>Whether no call is queued.</summary>
     public bool IsEmpty => _ready.Count + _added.Count == 0;
@@ -55,10 +59,18 @@ internal sealed class FlowResults(Job job, FlowJournal journal)
             resume: (request, page) => request with { After = page.Next },
             cursor: request => request.After,
             job.Working);
-        await foreach (Wire.QueueStep step in steps)
+        try
         {
-            rank++;
-            _listed[step.Name] = (step, rank); // a step that gets a result meanwhile can come again on a later page
+            await foreach (Wire.QueueStep step in steps)
+            {
+                rank++;
+                _listed[step.Name] = (step, rank); // a step that gets a result meanwhile can come again on a later page
+            }
+        }
+        catch (FitzException error) when (error.Code == ErrorCodes.QueueInflightExpired && !job.HasOutcome)
+        {
+            job.EndLostDelivery(); // the steps may be those of a later generation
+            throw;
         }
         Wire.QueueStep[] listing = [.. _listed.Values.OrderBy(one => one.Rank).Select(one => one.Step)];
         foreach (Wire.QueueStep step in listing)
@@ -71,6 +83,7 @@ internal sealed class FlowResults(Job job, FlowJournal journal)
         IReadOnlyList<Wire.QueueStep> StepsOf(QueueStepsReply page)
         {
             extraPatience = Math.Max(extraPatience, page.ExtraPatience ?? 0);
+            job.Steps.Generation ??= page.Generation;
             return page.Steps;
         }
     }
@@ -108,6 +121,7 @@ internal sealed class FlowResults(Job job, FlowJournal journal)
         PriorityQueue<FlowCall, (long Rank, long Arrival)> queue = AddedIsNext() ? _added : _ready;
         if (!queue.TryPeek(out FlowCall? call, out _) || call.Unfetched is not null) return null;
         if (call.Kind == FlowCallKind.Results) return call.Children is null ? null : queue.Dequeue();
+        if (call.Failure is FlowCancelledException { IsStored: false }) _firstCancel ??= _failures.Count;
         if (call.Failure is { IsStored: false }) _failures.Add((call, _lastReturned));
         // A send may be listed before the results that were returned while it ran, and a failure must follow those.
         if (call.SentAfter is null || call.SentAfter == ResultCount) _lastReturned = call.Step;
@@ -120,30 +134,37 @@ internal sealed class FlowResults(Job job, FlowJournal journal)
         || !_ready.TryPeek(out _, out (long, long) other)
         || (_added.TryPeek(out _, out (long, long) added) && added.CompareTo(other) < 0);
 
-    /// <summary>Makes a write after the earlier ones, so that values are listed in the order of return.</summary>
-    public async Task WriteAsync(Func<Task> write)
+    /// <summary>Makes a write in its turn, so that values are listed in the order of return.</summary>
+    public async Task WriteAsync(Func<WriteTurn, Task> write)
     {
-        Task earlier = _lastWrite;
-        var ended = new Deferred();
-        _lastWrite = ended.Task;
+        var turn = new WriteTurn(_lastWrite);
+        _lastWrite = turn;
         try
         {
-            await earlier;
-            await write();
+            await write(turn);
         }
         finally
         {
-            ended.SetResult();
+            await turn.Earlier;
+            turn.End();
         }
     }
+
+    /// <summary>
+    /// Returns how many failures are stored before a wait asks the broker: also those that were returned while it held
+    /// back. A graceful cancel among those comes later. It would end the job's request, and leave this wait running.
+    /// </summary>
+    public int FailuresBefore(FlowCall wait) =>
+        _firstCancel is { } cancel && cancel >= wait.FailuresSeen ? cancel : FailureCount;
 
     /// <summary>Stores the first failures that were returned, because the handler is about to act on them.</summary>
     /// <param name="count">How many it has seen.</param>
     /// <param name="check">Throws if no more may be stored.</param>
     public Task StoreFailuresAsync(int count, Action check) => _failuresStored >= count
         ? Task.CompletedTask
-        : WriteAsync(async () =>
+        : WriteAsync(async turn =>
         {
+            await turn.Earlier;
             while (_failuresStored < count)
             {
                 check();
@@ -153,11 +174,11 @@ internal sealed class FlowResults(Job job, FlowJournal journal)
             }
         });
 
-    private async Task StoreAsync(StepFailedException error, Wire.QueueStepCall? entry, string? follows)
+    private async Task StoreAsync(ICallFailure error, Wire.QueueStepCall? entry, string? follows)
     {
         // Off the loop, because an exception's text is code of the program.
         Traces? traces = error.Cause is { } cause ? await Task.Run(() => job.TracesOf(cause)) : null;
-        var checkpoint = new Checkpoint(job, error.Step, entry);
+        var checkpoint = new Checkpoint(job, error.Step, entry) { IsCancel = error is FlowCancelledException };
         error.IsStored = await checkpoint.FailAsync(error.Failure, traces, follows, job.Working);
         if (error.IsStored) return;
         FitzException overtaken = Failures.Of(

@@ -89,11 +89,12 @@ internal sealed partial class FlowScope : IFlowRun
             _context.Start(() => RunCodeAsync(code));
             await _codeEnded.Task;
         }
-        if (_cause is null && _codeError is null && !Job.HasOutcome) await StoreLastFailuresAsync();
+        bool hasActed = _codeError is null || FlowCancelledException.IsOnly(_codeError);
+        if (_cause is null && hasActed && !Job.HasOutcome) await StoreLastFailuresAsync();
         while (_inFlight > 0) await _changed.WaitAsync(default);
         _joinLimit?.Dispose();
         // A wait that was in flight has overtaken the rejection, so no dead letter shows it.
-        if (Job.Reservation.IsSuspended && Job.Steps is { RejectsJob: true, Rejection: { } late }) Report(late);
+        if (Job.Reservation.IsSuspended && Job.Steps is { RejectsJob: true, Rejection: { } late }) Job.LogFailure(late);
         _cause?.Throw();
         if (_codeError is not null) ExceptionDispatchInfo.Throw(StepFailedException.WithCauses(_codeError));
         foreach (FlowCall call in _mayBeUnseen) ReportIfUnseen(call);
@@ -104,14 +105,14 @@ internal sealed partial class FlowScope : IFlowRun
     {
         Exception? error = call switch
         {
-            { Failure.StackTrace: not null } => null, // an await has thrown it
-            { Failure: { } failure } => StepFailedException.WithCauses(failure),
+            { Failure: Exception { StackTrace: not null } } => null, // an await has thrown it
+            { Failure: Exception failure } => StepFailedException.WithCauses(failure),
             { Error: { } cause } => new InvalidOperationException(
                 $"step \"{call.Step}\" has not finished, because the flow's code returned without awaiting it",
                 cause is OperationCanceledException ? null : cause),
             _ => null,
         };
-        if (error is not null) Report(error);
+        if (error is not null) Job.LogFailure(error);
     }
 
     /// <summary>Logs code that would continue after a suspension, and so has waited for something else.</summary>
@@ -123,14 +124,8 @@ internal sealed partial class FlowScope : IFlowRun
 
     private void ReportLateCode(string? step, string sentence)
     {
-        if (_reportsLateCode) Report(FlowCall.Rejection(step, sentence));
+        if (_reportsLateCode) Job.LogFailure(FlowCall.Rejection(step, sentence));
         _reportsLateCode = false;
-    }
-
-    private void Report(Exception error)
-    {
-        Reservation held = Job.Reservation;
-        Engine.Telemetry.HandlerFailed(held.Route, held.Id, held.Attempt, error);
     }
 
     private async Task RunCodeAsync(Func<Task> code)
@@ -268,7 +263,8 @@ internal sealed partial class FlowScope : IFlowRun
         _calls.Remove(call);
         _quiet.Restart(call);
         if (call.Kind == FlowCallKind.Function) _steps.Returned(call);
-        if (call.Failure is not null) _mayBeUnseen.Add(call);
+        if (call.Failure is FlowCancelledException) Cancel.IsReturned = true;
+        else if (call.Failure is not null) _mayBeUnseen.Add(call);
         if (call.Kind == FlowCallKind.Wait) _waits.Remove(call);
         _changed.Ring();
         return call;
@@ -308,16 +304,17 @@ internal sealed partial class FlowScope : IFlowRun
         _waits.Add(call);
         Wire.QueueStep? listed = Results.Listed(call.Step);
         // Such a wait cannot suspend the job, and the unreached calls may follow its result.
-        bool isDone = listed is { Closed: true } or { State: Wire.QueueStepState.Done, WaitCall: not null };
+        bool isDone = listed
+            is { Closed: true } or { Cancelled: true } or { State: Wire.QueueStepState.Done, WaitCall: not null };
         if (!isDone) await WaitForJournalAsync(call);
-        await JoinAsync(UntilReturnedAsync(), atLimit: null);
+        await JoinAsync(UntilReturnedAsync(exceptHeldByJournal: isDone), atLimit: null);
+    }
 
-        async Task UntilReturnedAsync()
+    private async Task UntilReturnedAsync(bool exceptHeldByJournal)
+    {
+        while (!(exceptHeldByJournal ? _steps.AllWaitForJournal : _steps.IsEmpty) || !Results.IsEmpty)
         {
-            while (!(isDone ? _steps.AllWaitForJournal : _steps.IsEmpty) || !Results.IsEmpty)
-            {
-                await _changed.WaitAsync(Open);
-            }
+            await _changed.WaitAsync(Open);
         }
     }
 
@@ -349,28 +346,28 @@ internal sealed partial class FlowScope : IFlowRun
 
     /// <summary>
     /// Runs a function of the program outside the flow's context. It is cancelled after the timeout, if that is
-    /// positive, or with <see cref="Working"/>. The returned task is incomplete if it has outlasted the grace period.
+    /// positive, with the given token, or with <see cref="Working"/>. The returned task is incomplete if it has
+    /// outlasted the grace period.
     /// </summary>
     public async Task<(Task<T> Run, bool WasCancelled)> RunFunctionAsync<T>(
-        FlowCall call, Func<CancellationToken, Task<T>> function, TimeSpan timeout)
+        FlowCall call, Func<CancellationToken, Task<T>> function, TimeSpan timeout, CancellationToken cancelled)
     {
         CheckOpen();
         call.HasBegun = true;
         var stop = new CancellationTokenSource(); // its callbacks are code of the program
-        Task<T> run = Task.Run(() =>
-        {
-            Inside.Value = this;
-            return function(stop.Token);
-        });
-        Task ended = run.Quietly();
-        Clock clock = Engine.Clock;
-        await (timeout > TimeSpan.Zero ? clock.AtMost(timeout, ended, Working) : clock.OrCancelled(ended, Working))
-            .Quietly();
+        Task<T> run = Task.Run(
+            () =>
+            {
+                Inside.Value = this;
+                return function(stop.Token);
+            },
+            CancellationToken.None);
+        await UntilEndedAsync(run, timeout, cancelled);
         bool isLate = !run.IsCompleted;
         if (isLate)
         {
             _ = stop.CancelAsync();
-            await clock.AtMost(Defaults.QueueTimeoutGrace, ended);
+            await Engine.Clock.AtMost(Defaults.QueueTimeoutGrace, run.Quietly(), CancellationToken.None);
             if (!run.IsCompleted) Job.Steps.StillRuns(call.Step);
         }
         // A function that has settled its job, or was cancelled with it, may have stopped early.
@@ -378,6 +375,22 @@ internal sealed partial class FlowScope : IFlowRun
         Job.Working.ThrowIfCancellationRequested();
         Working.ThrowIfCancellationRequested();
         return (run, isLate);
+    }
+
+    /// <summary>Waits until a function has ended or must be cancelled, and observes its error.</summary>
+    private async Task UntilEndedAsync(Task run, TimeSpan timeout, CancellationToken cancelled)
+    {
+        var woken = new Deferred();
+        Action wake = () => woken.TrySetResult();
+        run.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(() =>
+        {
+            _ = run.Exception;
+            wake();
+        });
+        using IDisposable? timer = timeout > TimeSpan.Zero ? Engine.Clock.After(timeout, wake) : null;
+        using IDisposable stopped = Working.OnCancelled(Engine.Loop, wake);
+        using IDisposable recalled = cancelled.OnCancelled(Engine.Loop, wake);
+        await woken.Task;
     }
 
     // The end.
@@ -450,9 +463,12 @@ internal sealed partial class FlowScope : IFlowRun
         _journalWaits.Stop();
         _quiet.Stop();
         if (_inFlight == 0) return;
-        _joinLimit = Engine.Clock.After(Defaults.QueueFailureJoinMax, () =>
+        (TimeSpan time, string limit) = Job.Steps.IsHandedOver
+            ? (Defaults.QueueWaitJoinMax, "queue_wait_join_max")
+            : (Defaults.QueueFailureJoinMax, "queue_failure_join_max");
+        _joinLimit = Engine.Clock.After(time, () =>
         {
-            if (_inFlight > 0) Job.Steps.Outlasted("queue_failure_join_max");
+            if (_inFlight > 0) Job.Steps.Outlasted(limit);
             _working.End();
         });
     }

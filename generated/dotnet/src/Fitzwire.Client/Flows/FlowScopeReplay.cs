@@ -108,6 +108,8 @@ internal sealed partial class FlowScope
 
     void IFlowRun.BeforeCompletion() => DivergeIfUnreached();
 
+    void IFlowRun.Stayed() => Journal.ResetAge();
+
     void IFlowRun.BeforeTimeout()
     {
         if (_journalWaits.First is not null) DivergeIfUnreached();

@@ -10,11 +10,11 @@ internal sealed class StepTries
 {
     private readonly FlowScope _scope;
     private readonly FlowCall _call;
-    private readonly Func<CancellationToken, Task<Func<byte[]>>> _function;
+    private readonly Func<CancellationToken, Task<Encoded>> _function;
     private readonly StepOptions _options;
 
     public StepTries(
-        FlowScope scope, FlowCall call, Func<CancellationToken, Task<Func<byte[]>>> function, StepOptions options)
+        FlowScope scope, FlowCall call, Func<CancellationToken, Task<Encoded>> function, StepOptions options)
     {
         (_scope, _call, _function, _options) = (scope, call, function, options.Checked());
     }
@@ -24,26 +24,53 @@ internal sealed class StepTries
         : Math.Min(Defaults.FlowStepAttempts, _scope.Job.Reservation.MaxAttempts ?? uint.MaxValue);
 
     /// <summary>Returns the encoded value, or else the failure. It throws if the scope has ended.</summary>
-    public async Task<(byte[]? Value, StepFailedException? Failure)> RunAsync()
+    public async Task<(byte[]? Value, ICallFailure? Failure)> RunAsync()
     {
         Clock clock = _scope.Engine.Clock;
         TimeSpan began = clock.Now;
-        for (int attempt = 1; ; attempt++)
+        CancellationToken cancelled = _scope.Cancel.TokenOf(_call);
+        for (int attempt = 1; !cancelled.IsCancellationRequested; attempt++)
         {
-            (Task<Func<byte[]>> run, bool timedOut) =
-                await _scope.RunFunctionAsync(_call, _function, _options.Timeout);
+            (Task<Encoded> run, bool timedOut) =
+                await _scope.RunFunctionAsync(_call, Try(attempt), _options.Timeout, cancelled);
             bool stillRunning = !run.IsCompleted;
             Exception? error = stillRunning ? null : await ErrorOfAsync(run);
-            if (!stillRunning && error is null) return (await Task.Run(await run), null);
+            if (!stillRunning && error is null) return ((await run).Take(), null);
+            if (cancelled.IsCancellationRequested) return (null, Cancelled(stillRunning));
             FinalException? final = Failures.Within(error).OfType<FinalException>().FirstOrDefault();
             Exception? shown = timedOut ? null : final ?? error;
             Wire.QueueStepFailure failure = Describe(shown, stillRunning, clock.Now - began);
             bool isFinal = final is not null || attempt == _options.Attempts;
-            _call.Failure = new(_call.Step, failure) { Cause = error, IsFinal = isFinal };
+            _call.Failure = new StepFailedException(_call.Step, failure) { Cause = error, IsFinal = isFinal };
             if (final is not null || stillRunning || attempt >= Attempts) return (null, _call.Failure);
-            await clock.Delay(_scope.Engine.Delay(Defaults.FlowStepBackoff, attempt - 1), _scope.Open);
+            await PauseAsync(attempt, cancelled);
+            if (_scope.Job.IsStopping && await _scope.AskToBeginAsync(_call) is null) break;
         }
+        return (null, Cancelled(stillRunning: false));
+
+        FlowCancelledException Cancelled(bool stillRunning) =>
+            new(_call.Step, stillRunning) { RanFor = Milliseconds(clock.Now - began) };
     }
+
+    /// <summary>Returns the function within the span of one try.</summary>
+    private Func<CancellationToken, Task<Encoded>> Try(int attempt)
+    {
+        Reservation held = _scope.Job.Reservation;
+        return token =>
+            _scope.Engine.Telemetry.StepAsync(held.Route, held.Id, _call.Step, attempt, () => _function(token));
+    }
+
+    /// <summary>Waits before the next try, or until a graceful cancel. It throws if the scope has ended.</summary>
+    private async Task PauseAsync(int attempt, CancellationToken cancelled)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_scope.Open, cancelled);
+        Engine engine = _scope.Engine;
+        await engine.Clock.Delay(engine.Delay(Defaults.FlowStepBackoff, attempt - 1), stop.Token).Quietly();
+        _scope.CheckOpen();
+    }
+
+    private static ulong Milliseconds(TimeSpan ranFor) =>
+        (ulong)Math.Min(Units.CeilingMs(ranFor), Bounds.QueueRetryDelayMsMax);
 
     private static async Task<Exception?> ErrorOfAsync(Task run)
     {
@@ -68,7 +95,7 @@ internal sealed class StepTries
         TimedOut = error is null,
         StillRunning = stillRunning,
         Abandoned = false,
-        RanFor = (ulong)Math.Min(Units.CeilingMs(ranFor), Bounds.QueueRetryDelayMsMax),
+        RanFor = Milliseconds(ranFor),
     };
 
     private static string MessageOf(Exception error)

@@ -25,29 +25,48 @@ internal sealed class Checkpoint(Job job, string name, Wire.QueueStepCall? entry
             + $"not {size}");
     }
 
-    /// <summary>Returns the step, or null if the job has none with this name.</summary>
-    public Task<Wire.QueueStep?> FindAsync(CancellationToken cancellationToken) =>
-        Engine.OperationAsync(Operations.QueueSteps, Held.Route, () => ListAsync(cancellationToken));
+    /// <summary>Returns the step of a function that has begun, or null if the job has none with this name.</summary>
+    public async Task<Wire.QueueStep?> FindAsync(CancellationToken cancellationToken) =>
+        await BeginAsync(shield: true, stopping: false, cancellationToken) is { Steps: [var step] } ? step : null;
 
-    private async Task<Wire.QueueStep?> ListAsync(CancellationToken cancellationToken)
+    /// <summary>Reads the step before its function. Null: a graceful cancel ends the call .</summary>
+    public Task<QueueStepsReply?> BeginAsync(bool shield, bool stopping, CancellationToken cancellationToken) =>
+        Engine.OperationAsync(Operations.QueueSteps, Held.Route, () => ListAsync(shield, stopping, cancellationToken));
+
+    private async Task<QueueStepsReply?> ListAsync(bool shield, bool stopping, CancellationToken cancellationToken)
     {
         CheckName(name);
         job.Steps.ThrowIfRejected();
         if (job.HasOutcome) throw Reservation.Stale();
         var request = new QueueStepsRequest { Route = Held.Route, MessageId = Held.Id, Name = name };
-        QueueStepsReply reply = await RecordAsync(request, cancellationToken)
-            ?? await Engine.ExchangeAsync(Operations.QueueSteps, request, cancellationToken);
-        if (job.HasOutcome) throw Reservation.Stale(); // a concurrent wait has suspended the job
-        return reply.Steps is [var step] ? step : null;
-    }
-
-    /// <summary>Reads the step and stores its entry. Null: it has none, or the broker has no journals.</summary>
-    private async Task<QueueStepsReply?> RecordAsync(QueueStepsRequest read, CancellationToken cancellationToken)
-    {
-        if (entry is null || Engine.Current?.Capabilities.HasFlag(Capability.FlowJournal) is false) return null;
+        QueueStepsReply? reply = null;
         try
         {
-            QueueStepsRequest request = read with { ScopeToken = Held.Token, Call = entry };
+            reply = await RecordAsync(request, shield, stopping, cancellationToken)
+                ?? await Engine.ExchangeAsync(Operations.QueueSteps, request, cancellationToken);
+        }
+        catch (FitzException error) when (error.Code == ErrorCodes.QueueJobCancelled)
+        {
+            // That is a result of the call, and no error of the operation.
+        }
+        if (job.HasOutcome) throw Reservation.Stale(); // a concurrent wait has suspended the job
+        return reply;
+    }
+
+    /// <summary>Reads the step for the scope, and stores its entry. Null: the broker has no journals.</summary>
+    private async Task<QueueStepsReply?> RecordAsync(
+        QueueStepsRequest read, bool shield, bool stopping, CancellationToken cancellationToken)
+    {
+        if (Engine.Current?.Capabilities.HasFlag(Capability.FlowJournal) is false) return null;
+        try
+        {
+            QueueStepsRequest request = read with
+            {
+                ScopeToken = Held.Token,
+                Call = entry,
+                Shield = Conversions.UnlessZero(shield),
+                Stopping = Conversions.UnlessZero(stopping),
+            };
             return await Engine.ExchangeAsync(Operations.QueueSteps, request, cancellationToken);
         }
         catch (FitzException error) when (error is { Code: ErrorCodes.ConnUnsupported, FromBroker: false })
@@ -62,6 +81,9 @@ internal sealed class Checkpoint(Job job, string name, Wire.QueueStepCall? entry
             throw Reservation.Stale();
         }
     }
+
+    /// <summary>Whether the failure that it stores is the job's graceful cancel .</summary>
+    public bool IsCancel { get; init; }
 
     /// <summary>Stores a failure as the step's result. False: the step has another result.</summary>
     public Task<bool> FailAsync(
@@ -79,18 +101,20 @@ internal sealed class Checkpoint(Job job, string name, Wire.QueueStepCall? entry
                 Causes = traces?.Causes,
                 Trace = traces?.Trace,
                 Call = entry,
+                Cancelled = Conversions.UnlessZero(IsCancel),
             };
             return (await WriteAsync(Operations.QueueFailStep, request, cancellationToken)).Stored;
         });
 
     /// <summary>Offers a value for the step, and returns the one that the broker has stored.</summary>
-    public Task<byte[]> StoreAsync(byte[] value, CancellationToken cancellationToken)
+    public Task<byte[]> StoreAsync(byte[] value, WriteTurn turn, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return Engine.OperationAsync(Operations.QueueSetStep, Held.Route, () => SendAsync(value, cancellationToken));
+        return Engine.OperationAsync(
+            Operations.QueueSetStep, Held.Route, () => SendAsync(value, turn, cancellationToken));
     }
 
-    private async Task<byte[]> SendAsync(byte[] value, CancellationToken cancellationToken)
+    private async Task<byte[]> SendAsync(byte[] value, WriteTurn turn, CancellationToken cancellationToken)
     {
         var request = new QueueSetStepRequest
         {
@@ -99,11 +123,14 @@ internal sealed class Checkpoint(Job job, string name, Wire.QueueStepCall? entry
             Name = name,
             Value = value,
             Call = entry,
+            Generation = job.Steps.Generation,
         };
         OfferedValue? large = LargeValues.IsLarge(value)
             ? new(Engine, Held.Route, value) { Name = $"step \"{name}\"", Handler = job.Uploading }
             : null;
-        QueueSetStepReply reply = large is null
+        QueueSetStepReply? reply = large is null ? await SendAheadAsync(request, turn, cancellationToken) : null;
+        await turn.Earlier;
+        reply ??= large is null
             ? await SetAsync(request)
             : await large.SendAsync(file => SetAsync(request with { Value = [], ValueFile = file }), cancellationToken);
         if (reply.TimedOut) throw TimedOut();
@@ -111,6 +138,25 @@ internal sealed class Checkpoint(Job job, string name, Wire.QueueStepCall? entry
 
         Task<QueueSetStepReply> SetAsync(QueueSetStepRequest one) =>
             WriteAsync(Operations.QueueSetStep, one, cancellationToken);
+    }
+
+    /// <summary>Sends a value once, without waiting for earlier replies. Null: it has to be sent in turn.</summary>
+    private async Task<QueueSetStepReply?> SendAheadAsync(
+        QueueSetStepRequest request, WriteTurn turn, CancellationToken cancellationToken)
+    {
+        await turn.WaitToSendAsync(Engine);
+        if (Engine.Closed is not null || Engine.Current is not { } session) return null;
+        try
+        {
+            request = KeyedSend.Supported(session, request);
+            Call call = session.Submit(Operations.QueueSetStep, request, cancellationToken);
+            turn.Sent(session);
+            return session.Read(Operations.QueueSetStep, await session.ReplyAsync(call, cancellationToken));
+        }
+        catch (FitzException error) when (IsUnanswered(error) || Failures.IsUnsent(error))
+        {
+            return null;
+        }
     }
 
     private async Task<TReply> WriteAsync<TRequest, TReply>(

@@ -16,6 +16,12 @@ internal sealed class Consumers : Service
     /// <summary>Whether the client has begun to drain or close, so that consumers take nothing more.</summary>
     public bool IsDraining { get; set; }
 
+    /// <summary>Completes when the process is asked to stop, so that flows are handed over .</summary>
+    public Task? Signalled { get; set; }
+
+    /// <summary>How many waits that may stay in their worker are in flight.</summary>
+    public int Stays { get; set; }
+
     public override IEnumerable<ushort> PushTypes => [Messages.QueueRecall.Type];
 
     public override void Received(Session session, ushort type, ReadOnlyMemory<byte> value)
@@ -25,6 +31,7 @@ internal sealed class Consumers : Service
         foreach (Consumer consumer in Running)
         {
             if (recall.Paused is true) consumer.ReleaseUnstarted(ids);
+            else if (recall.Graceful is true) consumer.CancelGracefully(ids);
             else consumer.Recall(ids);
         }
     }

@@ -19,6 +19,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     private string? _retryReason; // a timeout or stall has cancelled the handler, which uses an attempt
     private volatile Exception? _resultError; // why its result last could not be stored
     private volatile Traces? _traces; // of the handler's exception
+    private volatile ExecutionContext? _context; // the handler's, with its activity
     private bool _awaitsKeep; // the handler starts after the first KEEP
     private bool _watched;
     private bool _held = true; // the reservation is to be renewed
@@ -39,6 +40,18 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>The handler's token.</summary>
     public CancellationToken Working => _working.Token;
 
+    /// <summary>Is cancelled when its consumer begins to drain.</summary>
+    public CancellationToken Draining => consumer.Taking;
+
+    /// <inheritdoc cref="Consumer.IsStopping"/>
+    public bool IsStopping => consumer.IsStopping;
+
+    /// <summary>The time until the handler's timeout.</summary>
+    public TimeSpan TimeLeft => HasTimeout ? _started + Timeout - Engine.Clock.Now : TimeSpan.MaxValue;
+
+    /// <summary>The codec of the typed queue that consumes it, if any. It is set before the handler runs.</summary>
+    public IBodyEncoder? Bodies { get; set; }
+
     /// <summary>What its steps mean for its outcome. It is made on first use, on the loop.</summary>
     public StepState Steps => _steps ??= new(this, consumer.Reporter);
 
@@ -50,8 +63,8 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     private FitzException? Rejection => _steps?.Rejection;
 
     /// <summary>
-    /// Whether the outcome is a snooze. A timeout still uses an attempt, or a job that always times out would run
-    /// forever. A divergence never does.
+    /// Whether the outcome is a snooze, or the release of a hand-over. A timeout still uses an attempt, or a job that
+    /// always times out would run forever. A divergence never does.
     /// </summary>
     private bool IsPostponed => Rejection is not null && (!_exceededTimeout || Steps.Divergence is not null);
 
@@ -103,6 +116,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         QueueMessage message = reservation.ToMessage(this);
         Telemetry.Handling? handling =
             Engine.Telemetry.BeginJob(message.Route, message.Headers, message.Id, message.Attempt);
+        _context = ExecutionContext.Capture();
         Action finish = Succeeded;
         Exception? failure = null;
         Exception? thrown = null;
@@ -122,6 +136,10 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
                 finish = Unconfirmed;
                 failure = TimeoutOr(null);
             }
+        }
+        catch (Exception error) when (!IsUnconfirmed && IsOwnCancel(error))
+        {
+            // The broker takes this completion for the end of the clean-up.
         }
         catch (Exception error)
         {
@@ -147,7 +165,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
                 finish = () => ResultNotStored(error);
             }
         }
-        Telemetry.EndHandler(handling, reservation.IsSuspended ? null : failure);
+        Telemetry.EndHandler(handling, reservation.IsSuspended || _steps?.IsHandedOver is true ? null : failure);
         Engine.Loop.Post(() =>
         {
             if (finish == Succeeded) _steps?.Flow?.BeforeCompletion();
@@ -164,6 +182,13 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     }
 
     private bool IsOver() => _settled || _decided;
+
+    private bool IsOwnCancel(Exception error) =>
+        FlowCancelledException.IsOnly(error) && Engine.Loop.Do(() => _steps?.Flow?.IsCancelled is true);
+
+    /// <summary>Logs a failure in the handler's context, so the record has its trace and baggage .</summary>
+    public void LogFailure(Exception error) =>
+        Engine.Telemetry.HandlerFailed(reservation.Route, reservation.Id, reservation.Attempt, error, _context);
 
     /// <summary>Makes the value of a handler's finished task the result, or reports that it is none .</summary>
     public void Returned(QueueMessage message, Task handled)
@@ -211,19 +236,20 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     {
         if (_settled) return;
         if (error is OperationCanceledException { InnerException: { } last }) error = last;
-        Engine.Telemetry.HandlerFailed(reservation.Route, reservation.Id, reservation.Attempt, error);
+        LogFailure(error);
         string reason = Traces.ReasonOf(error);
         bool isFinal = error is FitzException { Code: ErrorCodes.ConfigInvalid };
         Settle(isFinal ? Verdict.Reject(reason) : Verdict.Retry(reason));
     }
 
-    /// <summary>Ends a delivery after an interrupted step or a divergence, neither of which uses an attempt.</summary>
+    /// <summary>Ends a delivery after an interruption, a divergence or a hand-over, which use no attempt.</summary>
     private void Postpone()
     {
         Snooze();
+        if (Steps.IsHandedOver) return;
         if (Steps.Divergence is not null)
         {
-            Engine.Telemetry.HandlerFailed(reservation.Route, reservation.Id, reservation.Attempt, Rejection!);
+            LogFailure(Rejection!);
             return;
         }
         consumer.Reporter.Add(
@@ -235,13 +261,14 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     private void RejectFlow()
     {
         if (_settled) return;
-        Engine.Telemetry.HandlerFailed(reservation.Route, reservation.Id, reservation.Attempt, Rejection!);
+        LogFailure(Rejection!);
         Settle(Verdict.Reject(Traces.ReasonOf(Rejection!)) with { Traces = TracesOf(Rejection!) });
     }
 
     private void Snooze()
     {
-        if (!_settled) Settle(Steps.Divergence ?? Verdict.Snooze(Defaults.QueueStepPause));
+        if (_settled) return;
+        Settle(Steps.IsHandedOver ? Verdict.Release : Steps.Divergence ?? Verdict.Snooze(Defaults.QueueStepPause));
     }
 
     private void Failed(Exception error, string reason)
@@ -251,7 +278,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
             FetchFailed(error);
             return;
         }
-        Engine.Telemetry.HandlerFailed(reservation.Route, reservation.Id, reservation.Attempt, error);
+        LogFailure(error);
         if (_settled) return;
         // A retry after an error of SetResult would repeat the work, and fail in the same way.
         Verdict verdict = Failures.Within(error).Any(one => one == _resultError)
@@ -307,6 +334,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
 
     private async Task SendChosenAsync(Verdict verdict, CancellationToken cancellationToken)
     {
+        if (verdict.Outcome == QueueOutcome.Complete) await StoreCancelAsync();
         CheckUndecided(verdict, cancellationToken);
         if (verdict.Outcome == QueueOutcome.Complete && reservation.HasLargeResult)
         {
@@ -330,6 +358,9 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         if (verdict.PauseMs is not null) consumer.ReleasePaused(reservation, verdict.PausesQueue);
         await Engine.Clock.OrCancelled(answered.Task, cancellationToken);
     }
+
+    /// <inheritdoc cref="IFlowRun.StoreCancelAsync"/>
+    public Task StoreCancelAsync() => _steps?.Flow?.StoreCancelAsync() ?? Task.CompletedTask;
 
     private void CheckUndecided(Verdict verdict, CancellationToken cancellationToken)
     {
@@ -393,6 +424,17 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         Lost(null);
     }
 
+    /// <summary>Starts the timeout again, because a wait has ended with a new delivery to this run .</summary>
+    public void Stayed()
+    {
+        if (_working.IsCancellationRequested) return;
+        _started = Engine.Clock.Now;
+        Steps.Flow?.Stayed();
+        if (!_watched) return;
+        _limit?.Dispose();
+        StartTimeout();
+    }
+
     /// <summary>Ends a delivery like a suspension, because a request of its flow has found it ended .</summary>
     public void EndLostDelivery()
     {
@@ -441,7 +483,7 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     private void StartTimeout()
     {
         if (!HasTimeout || _working.IsCancellationRequested) return;
-        TimeSpan left = _started + Timeout - Engine.Clock.Now;
+        TimeSpan left = TimeLeft;
         if (left > TimeSpan.Zero) _limit = Engine.Clock.Deadline(left, TimeOut);
         else TimeOut();
     }
@@ -479,6 +521,9 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     {
         if (_held) Lost(null);
     }
+
+    /// <summary>Cancels the running steps of its flow. One that is opened later learns it from its requests.</summary>
+    public void CancelGracefully() => _steps?.Flow?.CancelGracefully();
 
     /// <summary>Stores or renews the reservation now, and waits for the reply.</summary>
     public Task KeepAsync()

@@ -286,6 +286,7 @@ internal sealed class Reservation(
 
         async Task<IReadOnlyList<ulong>> SendAsync(Func<Task<IReadOnlyList<ulong>>> send)
         {
+            if (job is not null) await job.StoreCancelAsync();
             if (isSettled() || IsWaiting) throw Stale();
             var ended = new Deferred();
             Committing = Committing.IsCompleted ? ended.Task : Clock.All([Committing, ended.Task]);

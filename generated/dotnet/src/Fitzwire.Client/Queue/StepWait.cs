@@ -4,6 +4,27 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
+/// <summary>When a wait times out: after a time, at a time on the job's clock, or with neither never.</summary>
+internal readonly record struct WaitLimit(TimeSpan? Timeout = null, DateTimeOffset? Until = null)
+{
+    public bool IsNone => Timeout is null && Until is null;
+
+    /// <summary>
+    /// The timeout, rounded up. A negative one is zero, because the time until a fixed deadline is negative in the run
+    /// after it. <see cref="Timeout.InfiniteTimeSpan"/> means the opposite, and stays invalid.
+    /// </summary>
+    public ulong? TimeoutMs => Timeout switch
+    {
+        null => null,
+        { Ticks: < 0 } time when time != System.Threading.Timeout.InfiniteTimeSpan => 0,
+        { } time => Verdict.Milliseconds("time to wait", time, Bounds.QueueFlowWaitMsMax, "queue_flow_wait_ms_max"),
+    };
+
+    /// <summary>The time in Unix milliseconds, rounded up. One before 1970 is as past as any other.</summary>
+    public ulong? UntilMs =>
+        Until is { } time ? (ulong)Math.Max(Units.CeilingMs(time - DateTimeOffset.UnixEpoch), 0) : null;
+}
+
 /// <summary>One wait for a step, which can end its delivery. A flow has at most one in flight.</summary>
 /// <param name="job">The handler's run.</param>
 /// <param name="name">The step's name.</param>
@@ -19,15 +40,16 @@ internal sealed class StepWait(Job job, string name)
     /// <summary>The wait's entry in the journal .</summary>
     public Wire.QueueStepCall? Entry { get; init; }
 
-    /// <summary>
-    /// Returns the step's value, or null after its timeout. It throws if the job is suspended. Only the handler's token
-    /// cancels it, because the answer decides whether the delivery still needs an outcome.
-    /// </summary>
-    public async Task<byte[]?> RunAsync(TimeSpan? timeout)
+    /// <summary>Whether a graceful cancel has ended the wait .</summary>
+    public bool IsCancelled { get; private set; }
+
+    /// <summary>Returns the step's value, or null after a timeout or cancel. It throws at a suspension.</summary>
+    public async Task<byte[]?> RunAsync(WaitLimit limit)
     {
         QueueAwaitStepReply? reply = await Engine
-            .OperationAsync(Operations.QueueAwaitStep, Held.Route, () => AwaitAsync(timeout))
+            .OperationAsync(Operations.QueueAwaitStep, Held.Route, () => AwaitAsync(limit))
             .ConfigureAwait(Loop.IsCurrent);
+        if (IsCancelled) return null;
         if (reply is null) throw Suspension(job, name); // outside the operation, whose span is no error
         if (reply.ValueFile is not { } file) return reply.State == Wire.QueueAwaitState.Done ? reply.Value : null;
         return await new StepValues(Held, job, name).FetchAsync(file, job.Working).ConfigureAwait(Loop.IsCurrent);
@@ -41,8 +63,8 @@ internal sealed class StepWait(Job job, string name)
         return new OperationCanceledException(suspended.Message, suspended, job.Working);
     }
 
-    /// <summary>Makes the request, and holds back the delivery's other outcomes until it has ended.</summary>
-    private async Task<QueueAwaitStepReply?> AwaitAsync(TimeSpan? timeout)
+    /// <summary>Makes the request. Null: the reservation has ended, or the wait is cancelled.</summary>
+    private async Task<QueueAwaitStepReply?> AwaitAsync(WaitLimit limit)
     {
         Checkpoint.CheckName(name);
         var request = new QueueAwaitStepRequest
@@ -51,53 +73,27 @@ internal sealed class StepWait(Job job, string name)
             MessageId = Held.Id,
             Token = Held.Token,
             Name = name,
-            Timeout = timeout is { } time ? Verdict.Milliseconds(NotBeforeNow(time), "time to wait") : null,
+            Timeout = limit.TimeoutMs,
+            Until = limit.UntilMs,
             Any = Any,
             ResetAttempts = true,
             Call = Entry,
         };
-        job.Steps.ThrowIfRejected();
-        if (job.HasOutcome) throw Reservation.Stale();
-        job.Working.ThrowIfCancellationRequested();
-        var ended = new Deferred();
-        Held.Waiting = ended.Task;
+        using Stay? stay = Stay.Offer(job, request);
         try
         {
-            return await SendAsync(request);
+            QueueAwaitStepReply? reply = await Suspending.SendAsync(
+                job,
+                Operations.QueueAwaitStep,
+                request with { Stay = stay?.Milliseconds },
+                answer => answer.State == Wire.QueueAwaitState.Suspended);
+            if (reply is { Stayed: true }) job.Stayed();
+            return reply;
         }
-        finally
+        catch (FitzException error) when (error.Code == ErrorCodes.QueueJobCancelled)
         {
-            ended.SetResult();
-        }
-    }
-
-    /// <summary>
-    /// Takes a negative time as zero, because the time until a fixed deadline is negative in the run after it.
-    /// <see cref="Timeout.InfiniteTimeSpan"/> means the opposite, and stays invalid.
-    /// </summary>
-    private static TimeSpan NotBeforeNow(TimeSpan time) =>
-        time < TimeSpan.Zero && time != Timeout.InfiniteTimeSpan ? TimeSpan.Zero : time;
-
-    /// <summary>Sends AWAIT and applies its answer to the delivery. Null: the reservation has ended.</summary>
-    private async Task<QueueAwaitStepReply?> SendAsync(QueueAwaitStepRequest request)
-    {
-        try
-        {
-            QueueAwaitStepReply reply =
-                await KeyedSend.ExchangeAsync(Engine, Operations.QueueAwaitStep, request, ofFlow: true, job.Working);
-            if (reply.State != Wire.QueueAwaitState.Suspended) return reply;
-        }
-        catch (FitzException error) when (error.Code is ErrorCodes.QueueInflightExpired or ErrorCodes.QueueMessageNotFound)
-        {
-            job.EndLostDelivery();
+            IsCancelled = true;
             return null;
         }
-        catch (Exception error) when (error is not FitzException { Outcome: Outcome.Rejected })
-        {
-            job.Abandon(error);
-            throw;
-        }
-        job.Suspend();
-        return null;
     }
 }

@@ -24,6 +24,13 @@ public sealed record RunFlowOptions
     /// </summary>
     public string Until { get; init; } = "";
 
+    /// <summary>
+    /// How much of the job's waits and delays the run may skip in all, for a flow that never ends. It returns before it
+    /// would skip more, and when the job waits without a timeout for a signal that was not given. The default, null,
+    /// sets no limit.
+    /// </summary>
+    public TimeSpan? Advance { get; init; }
+
     /// <summary>How long the run may take, in real time. The default is 30 seconds.</summary>
     public TimeSpan Timeout { get; init; } = Defaults.FlowTestTimeout;
 }
@@ -37,17 +44,23 @@ public sealed class FlowRunner
     private readonly List<string> _seen = []; // the jobs of the latest look
     private readonly SortedSet<string> _awaited = new(StringComparer.Ordinal); // the names for which a job has waited
     private readonly HashSet<(string Route, ulong Id)> _known = []; // the jobs of all looks
+    private readonly bool _advancesClock; // the broker's jobs have clocks
+    private TimeSpan? _skippable; // what is left of the option Advance
     private bool _unanswered; // whether a wait has got no signal
 
     private FlowRunner(
-        QueueClient queue, Dictionary<string, Queue<byte[]>> signals, CancellationToken cancellationToken) =>
-        (_queue, _signals, _cancellationToken) = (queue, signals, cancellationToken);
+        FitzClient client, Dictionary<string, Queue<byte[]>> signals, CancellationToken cancellationToken)
+    {
+        (_queue, _signals, _cancellationToken) = (client.Queue, signals, cancellationToken);
+        _advancesClock = client.Engine.Latest?.Capabilities.HasFlag(Capability.FlowJournal) is not false;
+    }
 
     /// <summary>
     /// Drives a job until it has finished or is a dead letter, and returns its record. It skips the delays, backoffs
     /// and sleeps of the job and of the children that it waits for. A wait gets the next of the given signals, or else
     /// times out at once. The pauses between the tries of a step are not skipped. A job that had already diverged
-    /// from its earlier runs is run once more.
+    /// from its earlier runs is run once more. The skipped time moves the job's clock, and the run follows the job
+    /// through its restarts.
     /// </summary>
     /// <exception cref="TimeoutException">The time is over. The message says what each job waits for.</exception>
     /// <exception cref="InvalidOperationException">
@@ -65,6 +78,7 @@ public sealed class FlowRunner
     {
         options ??= new();
         Check.Time("Timeout", options.Timeout);
+        if (options.Advance < TimeSpan.Zero) throw Failures.Invalid($"Advance must not be negative: {options.Advance}");
         Dictionary<string, Queue<byte[]>> signals = [];
         foreach ((string name, IReadOnlyList<object?> values) in options.Signals)
         {
@@ -77,7 +91,7 @@ public sealed class FlowRunner
             route, messageId, TimeSpan.FromMilliseconds(Bounds.QueueJobWaitMsMax), null, stop.Token);
         try
         {
-            var runner = new FlowRunner(client.Queue, signals, stop.Token);
+            var runner = new FlowRunner(client, signals, stop.Token) { _skippable = options.Advance };
             return await runner.RunAsync(route, messageId, options, ended).ConfigureAwait(false);
         }
         finally
@@ -131,9 +145,13 @@ public sealed class FlowRunner
         static string Quote(IEnumerable<string> names) => $"[{string.Join(", ", names.Select(name => $"\"{name}\""))}]";
     }
 
-    /// <summary>Moves a job and its children forward (Q-179). It returns a job that waits for until.</summary>
-    private async Task<QueueJobRecord?> DriveAsync(string route, ulong id, string until = "")
+    /// <summary>Moves a job and its children forward (Q-179), and returns the job's record if the run stops.</summary>
+    /// <param name="route">The job's queue.</param>
+    /// <param name="id">The job.</param>
+    /// <param name="until">The option for the given job. It is null for a child, which stops no run.</param>
+    private async Task<QueueJobRecord?> DriveAsync(string route, ulong id, string? until = null)
     {
+        bool isLimited = until is not null && _skippable is not null;
         try
         {
             QueueJobRecord job = await _queue.GetAsync(route, id, null, _cancellationToken);
@@ -144,20 +162,21 @@ public sealed class FlowRunner
             if (hasDiverged && !isFirstLook) throw new InvalidOperationException(Describe(route, id, job));
             if (hasDiverged || (isDelayed && IsWorthSkipping(job.ReadyAt)))
             {
-                await _queue.RescheduleAsync(route, id, null, _cancellationToken);
+                // A diverged job gets its one more run whatever is left to skip.
+                if (!await SkipAsync(route, id, job.ReadyAt, isLimited && !hasDiverged, endWait: false)) return job;
             }
             if (job.State != QueueJobState.Blocked || job.AwaitedStep == "") return null;
             if (await OpenWaitAsync(route, job) is not var (wait, names, steps)) return null;
-            if (wait.Name == until || names.Contains(until)) return job;
+            if (wait.Name == until || names.Contains(until)) return await LatestAsync();
             await DriveChildrenAsync(route, id, steps);
             string[] others = [.. names.Except(steps.Select(step => step.Name))];
             _awaited.UnionWith(others.Select(WithoutCount));
             bool signalled = await SignalAsync(route, id, others);
             _unanswered |= !signalled && others.Length > 0;
-            if (!signalled && steps.Length == 0 && IsWorthSkipping(wait.Deadline))
-            {
-                await _queue.RescheduleAsync(route, id, new() { EndWait = true }, _cancellationToken);
-            }
+            if (signalled || steps.Length > 0) return null;
+            if (isLimited && wait.Deadline is null) return await LatestAsync();
+            if (!IsWorthSkipping(wait.Deadline)) return null;
+            if (!await SkipAsync(route, id, wait.Deadline, isLimited, endWait: true)) return await LatestAsync();
         }
         catch (FitzException error) when (error.Code
             is ErrorCodes.QueueMessageNotFound or ErrorCodes.QueueMessageNotWaiting or ErrorCodes.QueueResultDropped)
@@ -165,6 +184,20 @@ public sealed class FlowRunner
             // The job has moved on or finished meanwhile.
         }
         return null;
+
+        // The job may have restarted between its record and its steps, and then waits for the same name again.
+        Task<QueueJobRecord> LatestAsync() => _queue.GetAsync(route, id, null, _cancellationToken);
+    }
+
+    /// <summary>Ends a job's delay or wait, unless it is limited and less than that may still be skipped.</summary>
+    private async Task<bool> SkipAsync(string route, ulong id, DateTimeOffset? end, bool isLimited, bool endWait)
+    {
+        TimeSpan? time = end - DateTimeOffset.UtcNow;
+        if (isLimited && time > _skippable) return false;
+        var options = new QueueRescheduleOptions { EndWait = endWait, AdvanceClock = _advancesClock };
+        await _queue.RescheduleAsync(route, id, options, _cancellationToken);
+        if (isLimited) _skippable -= time;
+        return true;
     }
 
     /// <summary>

@@ -14,6 +14,7 @@ internal static class Handlers
         {
             Decoded<T, QueueMessage> job = jobs.Item(message, message.Body, message.Route, static _ => null);
             if (job.Error is { } error) return FailAsync(message, error, rejectUndecodable);
+            message.Job?.Bodies = jobs;
             return handler(job.Value, message, cancellationToken);
         };
     }

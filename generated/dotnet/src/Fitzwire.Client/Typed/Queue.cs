@@ -85,6 +85,14 @@ public abstract class TypedSender<TJob>
         }
     }
 
+    /// <summary>
+    /// Cancels a job, as <see cref="QueueClient.CancelAsync"/> does. With <see cref="QueueCancelOptions.Graceful"/>,
+    /// its flow cleans up first.
+    /// </summary>
+    public Task CancelAsync(
+        ulong messageId, QueueCancelOptions? options = null, CancellationToken cancellationToken = default) =>
+        Client.CancelAsync(Route, messageId, options, cancellationToken);
+
     /// <summary>Requeues a dead letter, as <see cref="QueueClient.RetryDeadAsync"/> does.</summary>
     public Task RetryDeadAsync(
         ulong messageId, QueueRetryDeadOptions? options = null, CancellationToken cancellationToken = default) =>
@@ -368,4 +376,10 @@ public sealed record TypedJobRecord<TResult>(QueueJobRecord Raw, bool HasResult,
 
     /// <inheritdoc cref="QueueJobRecord.HistoryDropped"/>
     public bool HistoryDropped => Raw.HistoryDropped;
+
+    /// <inheritdoc cref="QueueJobRecord.CancelRequested"/>
+    public bool CancelRequested => Raw.CancelRequested;
+
+    /// <inheritdoc cref="QueueJobRecord.Restarts"/>
+    public ulong Restarts => Raw.Restarts;
 }

@@ -23,9 +23,11 @@ internal sealed partial class Telemetry
     /// <summary>Whether routes are left out of the spans' names and of metrics.</summary>
     public bool OmitsRouteInNames { get; init; }
 
-    /// <summary>How to find the messages in an operation's result, and the headers of each job among them.</summary>
+    /// <summary>How to find the messages in an operation's result, and the headers and queue of each job.</summary>
     public sealed record Received<T>(
-        Func<T, int> Count, Func<T, IEnumerable<IReadOnlyDictionary<string, string>>>? Headers = null);
+        Func<T, int> Count,
+        Func<T, IEnumerable<IReadOnlyDictionary<string, string>>>? Headers = null,
+        Func<T, IEnumerable<string>>? Routes = null);
 
     /// <summary>
     /// Runs an operation within an activity, and names the operation in its exception. One that begins on the loop is
@@ -88,7 +90,24 @@ internal sealed partial class Telemetry
                 foreach (ActivityLink link in headers(result).SelectMany(LinksTo)) activity.AddLink(link);
             }
             activity?.SetEndTime(start + took);
+            if (failure is null && received?.Routes is { } routes)
+            {
+                CountByQueue(name, routes(result), server);
+                messages = 0;
+            }
             Finish(activity, traced ? Duration : null, took, name, route, server, messages, failure);
+        }
+    }
+
+    /// <summary>Counts received jobs under their own queues, because the operation may have a selector.</summary>
+    private void CountByQueue(string operation, IEnumerable<string> routes, Endpoint server)
+    {
+        if (CounterOf(operation) is not { } counter) return;
+        foreach (IGrouping<string, string> queue in routes.GroupBy(route => route))
+        {
+            TagList tags = Tags(operation, server);
+            if (NamesRoute(operation, queue.Key)) tags.Add(FitzTelemetry.DestinationAttribute, Admit(queue.Key));
+            counter.Add(queue.Count(), tags);
         }
     }
 
@@ -184,6 +203,39 @@ internal sealed partial class Telemetry
             error));
     }
 
+    /// <summary>Runs one try of a step's function within an activity, which has no metric .</summary>
+    public async Task<T> StepAsync<T>(string route, ulong id, string step, int attempt, Func<Task<T>> run)
+    {
+        Activity? activity = null;
+        if (Source.HasListeners()) Guard(Begin);
+        try
+        {
+            return await run();
+        }
+        catch (Exception error) when (activity is not null)
+        {
+            activity.SetTag(FitzTelemetry.ErrorTypeAttribute, TypeOf(error)).SetStatus(ActivityStatusCode.Error);
+            throw;
+        }
+        finally
+        {
+            if (activity is not null) Guard(activity.Dispose);
+        }
+
+        void Begin()
+        {
+            const string Name = $"{FitzTelemetry.SystemName}.{FitzTelemetry.QueueStepOperation}";
+            TagList tags = Tags(FitzTelemetry.QueueStepOperation, Server);
+            tags.Add(FitzTelemetry.DestinationAttribute, route);
+            tags.Add(FitzTelemetry.MessageIdAttribute, id.ToString(CultureInfo.InvariantCulture));
+            tags.Add(FitzTelemetry.StepNameAttribute, step);
+            tags.Add(FitzTelemetry.StepTryAttribute, (long)attempt);
+            activity = Source.StartActivity(Name, ActivityKind.Internal, default(ActivityContext), tags);
+        }
+    }
+
+    private static string TypeOf(Exception failure) => (failure as FitzException)?.Code ?? failure.GetType().Name;
+
     /// <summary>Records the metrics while their activity is current, for exemplars, and ends the activity.</summary>
     private void Finish(
         Activity? activity,
@@ -200,7 +252,7 @@ internal sealed partial class Telemetry
         if (records && NamesRoute(operation, route)) tags.Add(FitzTelemetry.DestinationAttribute, Admit(route));
         if (failure is not null)
         {
-            string type = (failure as FitzException)?.Code ?? failure.GetType().Name;
+            string type = TypeOf(failure);
             tags.Add(FitzTelemetry.ErrorTypeAttribute, type);
             activity?.SetTag(FitzTelemetry.ErrorTypeAttribute, type).SetStatus(ActivityStatusCode.Error);
         }

@@ -73,17 +73,21 @@ internal sealed partial class Telemetry
         else LogHeldKey(_logger, level, happened.Error, happened.Name, happened.Route, key);
     });
 
-    /// <summary>Logs the failure of a queue handler, to standard error if there is no logger. It never waits.</summary>
-    public void HandlerFailed(string route, ulong id, uint attempt, Exception error) => _reports.Writer.TryWrite(() =>
+    /// <summary>
+    /// Logs the failure of a queue handler, to standard error if there is no logger. It never waits. The logger runs in
+    /// the handler's context, if one is given.
+    /// </summary>
+    public void HandlerFailed(string route, ulong id, uint attempt, Exception error, ExecutionContext? context = null)
     {
-        const string Name = FitzTelemetry.QueueHandlerFailedEvent;
-        if (_logger is not null)
+        _reports.Writer.TryWrite(context is null ? Write : () => ExecutionContext.Run(context, _ => Write(), null));
+
+        void Write()
         {
-            LogFailure(_logger, error, Name, Printable(route), id, attempt);
-            return;
+            const string Name = FitzTelemetry.QueueHandlerFailedEvent;
+            if (_logger is not null) LogFailure(_logger, error, Name, Printable(route), id, attempt);
+            else WriteError($"{Name} {Printable(route)} message {id} attempt {attempt}", error);
         }
-        WriteError($"{Name} {Printable(route)} message {id} attempt {attempt}", error);
-    });
+    }
 
     /// <summary>Completed when all warnings so far are written.</summary>
     public Task Warned { get; private set; } = Task.CompletedTask;

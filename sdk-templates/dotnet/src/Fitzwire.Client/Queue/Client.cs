@@ -56,7 +56,7 @@ public partial class QueueClient
         });
 
     private static readonly Telemetry.Received<IReadOnlyList<QueueMessage>> ReceivedJobs =
-        new(jobs => jobs.Count, jobs => jobs.Select(job => job.Headers));
+        new(jobs => jobs.Count, jobs => jobs.Select(job => job.Headers), jobs => jobs.Select(job => job.Route));
 
     private static async Task<Reservation[]> TakeAsync(
         Session session, QueueTakeRequest request, CancellationToken cancellationToken)

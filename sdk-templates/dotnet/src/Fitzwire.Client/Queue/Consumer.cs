@@ -22,6 +22,7 @@ internal sealed class Consumer
     private TimeSpan _alarmAt = TimeSpan.MaxValue;
     private Exception? _failure;
     private bool _keepsFirst; // handlers start after their first KEEP
+    private bool _handsOver; // its host is stopping
     private bool _stuck; // it has stopped, and waits for no handler
 
     public Consumer(Engine engine, string selector, QueueHandler handler, ConsumeOptions options)
@@ -65,6 +66,9 @@ internal sealed class Consumer
 
     /// <summary>Is cancelled when it takes nothing more.</summary>
     public CancellationToken Taking => _taking.Token;
+
+    /// <summary>Whether the process is stopping, so that its flows are handed over between steps .</summary>
+    public bool IsStopping => _handsOver || _all.Signalled?.IsCompleted is true;
 
     /// <summary>How many handlers may run at a time.</summary>
     private int SlotCount => Options.Concurrency;
@@ -272,6 +276,16 @@ internal sealed class Consumer
         _changed.Ring();
     }
 
+    /// <summary>
+    /// Cancels the running steps of jobs with a graceful cancel, and releases those in the buffer. A job that
+    /// waits for its first KEEP starts: each KEEP is followed by this recall, so a release would repeat for ever.
+    /// </summary>
+    public void CancelGracefully(HashSet<ulong> ids)
+    {
+        ReleaseUnstarted(ids);
+        foreach (Job job in _running.Where(job => ids.Contains(job.Reservation.Id))) job.CancelGracefully();
+    }
+
     /// <summary>Releases those of the jobs that are still in the buffer.</summary>
     public void ReleaseUnstarted(HashSet<ulong> ids)
     {
@@ -420,6 +434,13 @@ internal sealed class Consumer
     {
         _serving.End();
         Drain();
+    }
+
+    /// <summary>Is <see cref="Stop"/>, and lets no further step of a flow begin.</summary>
+    public void HandOver()
+    {
+        _handsOver = true;
+        Stop();
     }
 
     public void Close()

@@ -35,6 +35,9 @@ public class QueueConsumer : IAsyncDisposable
     internal void CheckStreamConsumer(string queue) =>
         _ = _consumer?.Engine.Loop.Do(() => StreamConsumerCheck.RunAsync(_consumer, queue));
 
+    /// <summary>Begins a drain that hands flows over between their steps, because the host is stopping.</summary>
+    internal void HandOver() => _consumer?.Engine.Loop.Do(_consumer.HandOver);
+
     /// <summary>
     /// Waits until the consumer and its handlers have ended. It throws the error that has ended the consumer, or
     /// <see cref="ConnectionClosedException"/> when the client was closed, or <see cref="AuthException"/> when the

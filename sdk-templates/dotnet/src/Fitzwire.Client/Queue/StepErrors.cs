@@ -16,7 +16,7 @@ public class FinalException(string message, Exception? innerException = null) : 
 /// The failure of a flow's step after its last try. Inside the flow it has only what the broker stores, and not the
 /// function's exception, so that every run of the handler takes the same branch.
 /// </summary>
-public sealed class StepFailedException : Exception
+public sealed class StepFailedException : Exception, ICallFailure
 {
     private bool _showsCause;
 
@@ -47,6 +47,12 @@ public sealed class StepFailedException : Exception
     internal bool IsFinal { get; init; }
 
     internal bool IsStored { get; set; }
+
+    Wire.QueueStepFailure ICallFailure.Failure => Failure;
+
+    Exception? ICallFailure.Cause => Cause;
+
+    bool ICallFailure.IsStored { get => IsStored; set => IsStored = value; }
 
     /// <inheritdoc/>
     public override string ToString() =>

@@ -20,6 +20,12 @@ internal sealed class StepState(Job job, Reporter reporter)
     /// <summary>That outcome, if the flow has diverged from its journal .</summary>
     public Verdict? Divergence { get; private set; }
 
+    /// <summary>Whether that outcome is a release, because another worker continues the flow .</summary>
+    public bool IsHandedOver { get; private set; }
+
+    /// <summary>The generation that the flow's listing has shown. Null: the broker has none .</summary>
+    public ulong? Generation { get; set; }
+
     /// <summary>The flow that the handler has opened, also after it has ended.</summary>
     public IFlowRun? Flow { get; set; }
 
@@ -37,6 +43,15 @@ internal sealed class StepState(Job job, Reporter reporter)
     public void Diverge(FitzException error, Verdict divergence)
     {
         if (Rejection is null) (Rejection, Divergence) = (error, divergence);
+    }
+
+    /// <summary>Makes a release the only outcome, and returns the error that ends the flow.</summary>
+    public Exception HandOver(string step)
+    {
+        FitzException error = Failures.Of(
+            ErrorCodes.HandleStale, $"the worker is stopping, so another continues the flow at step \"{step}\"");
+        if (Rejection is null) (Rejection, IsHandedOver) = (error, true);
+        return new OperationCanceledException(error.Message, error);
     }
 
     /// <summary>Makes a snooze the only outcome.</summary>

@@ -66,11 +66,11 @@ internal readonly record struct Verdict(QueueOutcome Outcome, ulong? DelayMs = n
         ? Reject(ErrorCodes.AttachmentCorrupt)
         : Snooze(Defaults.QueueFetchPause);
 
-    public static ulong Milliseconds(TimeSpan delay, string name = "delay") =>
-        Milliseconds(name, delay, Bounds.QueueRetryDelayMsMax, "queue_retry_delay_ms_max");
+    private static ulong Milliseconds(TimeSpan delay) =>
+        Milliseconds("delay", delay, Bounds.QueueRetryDelayMsMax, "queue_retry_delay_ms_max");
 
     /// <summary>Rounds a time up. It is checked here, because it would fail a whole batch of outcomes.</summary>
-    private static ulong Milliseconds(string name, TimeSpan time, long maxMs, string limit)
+    public static ulong Milliseconds(string name, TimeSpan time, long maxMs, string limit)
     {
         var longest = TimeSpan.FromTicks(maxMs * TimeSpan.TicksPerMillisecond);
         if (time < TimeSpan.Zero || time > longest)

@@ -14,7 +14,7 @@ public interface ICodec<T>
 }
 
 /// <summary>The codec of a handle, whose failures become <c>payload.invalid</c> with a route.</summary>
-internal sealed class Coding<T>(ICodec<T> codec, string ownRoute)
+internal sealed class Coding<T>(ICodec<T> codec, string ownRoute) : IBodyEncoder
 {
     private readonly ICodec<T> _codec = codec ?? throw Failures.Invalid("no codec");
 
@@ -29,6 +29,13 @@ internal sealed class Coding<T>(ICodec<T> codec, string ownRoute)
         {
             throw Invalid("encode", ownRoute, item, error);
         }
+    }
+
+    byte[] IBodyEncoder.EncodeBody(object? job)
+    {
+        if (job is T || (job is null && default(T) is null)) return Encode((T)job!);
+        string problem = $"the queue's type is {typeof(T)}, not {job?.GetType().ToString() ?? "null"}";
+        throw Invalid("encode", ownRoute, null, new InvalidCastException(problem));
     }
 
     /// <summary>Decodes a body. The item, such as an offset, begins the message of an error.</summary>
