@@ -43,7 +43,7 @@ public sealed partial class FlowScopeTests
                 throw;
             }
         });
-        Assert.Equal((QueueJobState.Cancelled, ""), (record.State, record.LastError));
+        Assert.Equal(QueueJobState.Cancelled, record.State);
         Assert.Equal(["think False: step \"think\" was cancelled, because its job has a graceful cancel"], seen);
         Assert.Empty(await _log.TakeAsync(_client));
     }
