@@ -95,7 +95,11 @@ test('a rejected call makes a dead letter, whatever the handler does', async (t)
 });
 
 for (const [call, advice, code] of [
-  ['step', 'Valid options: type, attempts, timeoutMs, added, shield', (flow, options) => flow.step('x', () => {}, options)],
+  [
+    'step',
+    'Valid options: type, attempts, timeoutMs, added, shield',
+    (flow, options) => flow.step('x', () => {}, options),
+  ],
   ['wait', 'Valid options: timeoutMs, until, type', (flow, options) => flow.wait('x', options)],
   ['first', 'Valid options: timeoutMs, until, type', (flow, options) => flow.first(['x'], options)],
   ['results', 'Valid options: type', (flow, options) => flow.results('x', options)],

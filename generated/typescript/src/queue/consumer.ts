@@ -12,6 +12,7 @@ import type { ConsumeSettings } from '../gen/options.js';
 import { cancel } from '../gen/session.js';
 import { Alarm } from './alarm.js';
 import { checkConsumer } from './consumer_check.js';
+import { FlowCommons } from './flow_commons.js';
 import type { Job, QueueHandler } from './job.js';
 import { Outcomes } from './outcomes.js';
 import { longestWaitMs, queueReceive, take } from './receive.js';
@@ -62,8 +63,8 @@ export class QueueConsumer implements AsyncDisposable {
     const alarm = new Alarm(engine.clock, () => this.#ring());
     const terms = { handler, signalled: seesSignal(handler), settings, reservation };
     const paused = (route: string, group: string): void => this.#slots.releasePaused(route, group);
-    const flows = { isStopped: () => this.#state === 'stopped', sequentialSteps: new Set<string>() };
-    const shop = { engine, ...terms, ...flows, outcomes, reporter, alarm, paused, overdue: new Set<Job>() };
+    const forFlows = { isStopped: () => this.#state === 'stopped', flows: new FlowCommons() };
+    const shop = { engine, ...terms, ...forFlows, outcomes, reporter, alarm, paused, overdue: new Set<Job>() };
     this.#engine = engine;
     this.#selector = selector;
     this.#settings = settings;

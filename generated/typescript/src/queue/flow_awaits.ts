@@ -4,6 +4,7 @@
 // Only V8 shows that, in its stack traces. In other engines nothing is rejected or reported.
 
 import { nextTurn } from '../base/clock.js';
+import type { FlowCommons } from './flow_commons.js';
 
 /** A frame of V8's stack trace API. */
 interface Frame {
@@ -16,9 +17,6 @@ interface Frame {
 
 /** How many frames are read. A deeper trace is taken to end in an unknown place. */
 const framesMax = 64;
-
-/** How many names of sequential steps a consumer remembers. Names can contain IDs. */
-const sequentialNamesMax = 1024;
 
 const keepFrames = (_: unknown, frames: Frame[]): Frame[] => frames;
 
@@ -53,6 +51,8 @@ const reachesCode = (frames: Frame[]): boolean => frames.some((one) => one.getFu
 
 const isInBranch = (frames: Frame[]): boolean => frames.some((one) => typeof one.getPromiseIndex?.() === 'number');
 
+const inNoBranch = (): boolean => false;
+
 /** What is known of a call. Its times count the microtasks in which calls begin or end. */
 interface Awaited {
   readonly began: number;
@@ -74,18 +74,17 @@ interface Awaited {
  * shown that the consumer's code awaits a step of that name outside any branch.
  */
 export class StrayBranches {
-  readonly #sequentialNames: Set<string>;
+  readonly #commons: FlowCommons;
   readonly #inFlight: Map<object, Awaited> = new Map();
   #overlapping: Awaited[] = [];
   #time = 0;
   #continuedAt = -1; // when the code last awaited a step outside any branch
   #returned = false;
   #codeEnded = false;
-  #latest: Awaited | undefined; // the call that has ended in this turn of the event loop
+  #latest: Awaited | undefined; // the call that has ended in this turn of the event loop, if it has a trace
 
-  /** `sequentialNames` is shared by the runs of one consumer. */
-  constructor(sequentialNames: Set<string>) {
-    this.#sequentialNames = sequentialNames;
+  constructor(commons: FlowCommons) {
+    this.#commons = commons;
   }
 
   #now(): number {
@@ -96,7 +95,7 @@ export class StrayBranches {
   begin(call: object): void {
     if (this.#inFlight.size === 0) this.#overlapping = [];
     const overlapping = this.#overlapping;
-    const own = { began: this.#now(), overlapping, ended: Infinity, visibly: true, inBranch: () => false };
+    const own = { began: this.#now(), overlapping, ended: Infinity, visibly: true, inBranch: inNoBranch };
     overlapping.push(own);
     this.#inFlight.set(call, own);
   }
@@ -105,7 +104,8 @@ export class StrayBranches {
     const ended = this.#inFlight.get(call) as Awaited;
     this.#inFlight.delete(call);
     ended.ended = this.#time++;
-    this.#latest = ended;
+    this.#latest = ended.inBranch === inNoBranch ? undefined : ended;
+    if (this.#latest === undefined) return;
     nextTurn(() => {
       if (this.#latest === ended) this.#latest = undefined;
     });
@@ -125,11 +125,11 @@ export class StrayBranches {
     const origin = beganAlone ? [] : framesOfCaller();
     const isByCode = reachesCode(origin) && !isInBranch(origin);
     const follows = isByCode ? undefined : branch;
-    await new Promise<void>(nextTurn); // the code awaits the call
+    await this.#commons.nextTurn(); // the code awaits the call
     const isAlone = beganAlone && own.overlapping.length === 1 && !this.#codeEnded;
-    if (isAlone && this.#sequentialNames.has(call.name)) return () => this.#hasLeftAll(own);
+    if (isAlone && this.#commons.isSequential(call.name)) return () => this.#hasLeftAll(own);
     const first = framesOfCaller();
-    if (isAlone && reachesCode(first) && !isInBranch(first)) this.#noteSequential(call.name);
+    if (isAlone && reachesCode(first) && !isInBranch(first)) this.#commons.noteSequential(call.name);
     own.visibly = reachesCode(first);
     const [inAll, since] = [first.some((one) => one.isPromiseAll?.()), follows?.ended ?? own.began];
     own.inBranch = () => (own.visibly ? inAll : follows !== undefined || !this.#awaitsAnotherBeside(own));
@@ -142,11 +142,6 @@ export class StrayBranches {
       const hasContinued = this.#continuedAt > since || (this.#returned && !isLeftOnPurpose);
       return hasContinued || (own.visibly && last.at(-1)?.isPromiseAll?.() === true);
     };
-  }
-
-  #noteSequential(name: string): void {
-    if (this.#sequentialNames.size >= sequentialNamesMax) this.#sequentialNames.clear();
-    this.#sequentialNames.add(name);
   }
 
   /** Reports whether the caller, which has taken no trace so far, is in a `Promise.all` that the code has left. */

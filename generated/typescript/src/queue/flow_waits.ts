@@ -9,6 +9,7 @@ import type { Named } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
 import { checked } from '../core/method.js';
 import { exchangeKeyed } from '../durable/resend.js';
+import { queueFlowWaitMsMax } from '../gen/bounds.js';
 import type { OperationName } from '../gen/names.js';
 import {
   QueueAwaitState,
@@ -85,7 +86,8 @@ export class FlowWaits {
     const engine = this.#engine;
     const { usable, limits } = engine;
     const mayStay = usable?.taking && usable.offers(Capability.flowJournal);
-    const stayMs = mayStay ? Math.floor(Math.min(limits.requestTimeoutMs, this.#handling.mayStayMs) / 2) : 0;
+    const limitMs = Math.min(limits.requestTimeoutMs, this.#handling.mayStayMs, queueFlowWaitMsMax);
+    const stayMs = mayStay ? Math.floor(limitMs / 2) : 0;
     if (stayMs <= 0) return await exchangeKeyed(engine, queueAwaitStep, request, undefined);
     this.#staying = request;
     this.#stayEnded = false;

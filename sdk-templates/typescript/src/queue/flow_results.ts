@@ -25,7 +25,8 @@ export class FlowResults {
     if (closed && !this.#kept.has(step) && engine.offers(Capability.flowJournal)) await this.#readFrom(step, signal);
     const kept = closed ? this.#kept.get(step) : undefined;
     // A program may change the bytes that it gets.
-    const decode = (job: WireStepJob): Child => decodeQueueStepJob(engine, { ...job, result: new Uint8Array(job.result) });
+    const decode = (job: WireStepJob): Child =>
+      decodeQueueStepJob(engine, { ...job, result: new Uint8Array(job.result) });
     return kept?.map(decode) ?? this.#message.results(step, { signal });
   }
 

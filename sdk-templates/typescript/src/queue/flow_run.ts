@@ -81,7 +81,7 @@ export class FlowRun {
   constructor(engine: Engine, message: QueueMessage, handling: Handling) {
     this.engine = engine;
     this.message = message;
-    this.branches = new StrayBranches(handling.sequentialSteps);
+    this.branches = new StrayBranches(handling.flows);
     this.functions = new FlowFunctions(engine, handling, () => this.checkBegun());
     this.waits = new FlowWaits(engine, handling, () => {
       handling.restartTimeout();

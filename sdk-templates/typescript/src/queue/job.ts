@@ -12,6 +12,7 @@ import { type QueueDivergence, QueueOutcome, type QueueSettlement } from '../gen
 import { isLarge } from '../transfer/values.js';
 import type { Alarm } from './alarm.js';
 import { originOf, withCause } from './causes.js';
+import type { FlowCommons } from './flow_commons.js';
 import { uploadResult } from './large_values.js';
 import type { Handling, QueueMessage } from './message.js';
 import type { Outcomes } from './outcomes.js';
@@ -66,8 +67,7 @@ export interface Workshop {
   readonly alarm: Alarm;
   /** Whether the consumer takes no more jobs. */
   readonly isStopped: () => boolean;
-  /** The names of the steps that the handler has awaited outside any branch. */
-  readonly sequentialSteps: Set<string>;
+  readonly flows: FlowCommons;
   /** Is called when a handler pauses a group, or with an empty group the whole queue. */
   readonly paused: (route: string, group: string) => void;
 }
@@ -452,8 +452,8 @@ export class Job implements Handling {
     return this.#shop.engine.service(QueueService).stopping;
   }
 
-  get sequentialSteps(): Set<string> {
-    return this.#shop.sequentialSteps;
+  get flows(): FlowCommons {
+    return this.#shop.flows;
   }
 
   releaseOnReturn(cause: unknown): void {

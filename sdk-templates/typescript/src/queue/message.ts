@@ -33,6 +33,7 @@ import type { Attachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody, type WireFile } from '../transfer/bodies.js';
 import { isLarge } from '../transfer/values.js';
 import { Flow } from './flow.js';
+import type { FlowCommons } from './flow_commons.js';
 import { FlowRun } from './flow_run.js';
 import { commitResult, uploadResult, type ValueOwner } from './large_values.js';
 import { releaseDeliveries } from './release.js';
@@ -80,8 +81,8 @@ export interface Handling {
   readonly stopping: boolean;
   /** Fixes the delivery's outcome as `release`, because the flow has ended with this error to be handed over. */
   releaseOnReturn(cause: unknown): void;
-  /** The names of the steps that the consumer's code has awaited outside any branch. */
-  readonly sequentialSteps: Set<string>;
+  /** What the consumer's flows share. */
+  readonly flows: FlowCommons;
   /** Reports a failed request that does not fail the handler. */
   reportFailure(error: unknown): void;
   /** Whether the handler was told to stop, or has ended. */
