@@ -165,9 +165,9 @@ inside:
     reason: "the scope of a flow runs a handler's own try, loops and races, which no command of a driver has; conformance/flows runs them in every SDK"
   - clauses: [Q-236]
     reason: "how this broker varies the listing after repeated divergences, which rejects nothing; a test in the broker follows six runs"
-  - clauses: [Q-244, Q-247, Q-250, Q-252]
+  - clauses: [Q-250, Q-252]
     lacks: [rejecting]
-    reason: "how a job ends, what it keeps and what a reply holds: scenarios compare it, and no fault is seeded for it"
+    reason: "what a reply holds: scenarios compare it, and no fault is seeded for it"
   - clauses: [Q-251]
     lacks: [rejecting]
     reason: "whether a run stays is this broker's choice; conformance/flows counts the requests of a long loop"
@@ -205,8 +205,7 @@ no_mutant:
   - clauses: [A-01, A-04, A-10, A-12, A-17, A-31, A-32, A-33, A-35, A-40, C-35]
     reason: "each scenario has tokens beside each other of which one part is right and one is wrong; tables of Go tests hold every form"
   - clauses: [K-01, K-06, K-07, K-13, K-14, K-15, K-16, K-23, K-24, K-25, Q-02, Q-03, Q-04, Q-05, Q-12, Q-14, Q-16, Q-18, Q-23, Q-24, W-72,
-              H-04, H-11, H-13, S-01, S-12, S-13, S-14, S-15, S-29, S-31, S-32, S-35, S-36, S-41, C-09, C-58,
-              Q-241, Q-242, Q-243, Q-245, Q-246, Q-248, Q-249]
+              H-04, H-11, H-13, S-01, S-12, S-13, S-14, S-15, S-29, S-31, S-32, S-35, S-36, S-41, C-09, C-58, Q-248]
     reason: "its scenario has a request that is accepted beside one that is refused"
   - clauses: [T-30]
     reason: "its scenario has a call that is accepted beside those that are refused"

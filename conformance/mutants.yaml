@@ -3916,9 +3916,9 @@
   edits:
   - file: broker/queue/reserve.go
     find: |-
-      r.Worker.Held.HasSuspect()
+      w.Held.HasSuspect()
     put: |-
-      r.Worker.Held.HasSuspect() && !fault("queue.suspects-together")
+      w.Held.HasSuspect() && !fault("queue.suspects-together")
 
 - id: queue.peek-ends-early
   side: broker
@@ -6114,6 +6114,102 @@
     put: |-
       if !fault("flow.forgetting-loses-marks") { row.Notes = row.Notes.With(n) }
 
+- id: flow.cancel-overtakes-children
+  side: broker
+  breaks: [Q-242]
+  what: lets a parent get its cancel while a child still cleans up
+  killed_by: [FLOW-CANCEL]
+  edits:
+  - file: broker/queue/internal/flow/cancel.go
+    find: |-
+      for range x.nodes[j.ID].LiveChildren {
+    put: |-
+      for range x.nodes[j.ID].LiveChildren { if fault("flow.cancel-overtakes-children") { break }
+
+- id: flow.cancel-ignores-shield
+  side: broker
+  breaks: [Q-243]
+  what: cancels a step that has shield
+  killed_by: [FLOW-CANCEL]
+  edits:
+  - file: broker/queue/steps.go
+    find: |-
+      inScope && !req.Shield &&
+    put: |-
+      inScope && (!req.Shield || fault("flow.cancel-ignores-shield")) &&
+
+- id: flow.cancel-with-force
+  side: broker
+  breaks: [Q-241]
+  what: accepts graceful together with force
+  killed_by: [FLOW-CANCEL]
+  edits:
+  - file: broker/queue/cancel.go
+    find: |-
+      if req.Force || req.FreeSlot {
+    put: |-
+      if (req.Force || req.FreeSlot) && !fault("flow.cancel-with-force") {
+
+- id: flow.cleaned-up-job-completes
+  side: broker
+  breaks: [Q-244]
+  what: completes a job that has got its cancel
+  killed_by: [FLOW-CANCEL]
+  edits:
+  - file: broker/queue/remove.go
+    find: |-
+      j.CancelRequested() && !f.Flows.CancelPending(j)
+    put: |-
+      j.CancelRequested() && !f.Flows.CancelPending(j) && !fault("flow.cleaned-up-job-completes")
+
+- id: flow.restart-leaves-children
+  side: broker
+  breaks: [Q-245]
+  what: restarts a flow whose child has not ended
+  killed_by: [FLOW-RESTART]
+  edits:
+  - file: broker/queue/restart.go
+    find: |-
+      for step, child := range n.LiveChildren {
+    put: |-
+      for step, child := range n.LiveChildren { if fault("flow.restart-leaves-children") { break }
+
+- id: flow.old-generation-stores
+  side: broker
+  breaks: [Q-246]
+  what: stores a value from before a restart
+  killed_by: [FLOW-RESTART]
+  edits:
+  - file: broker/queue/setstep.go
+    find: |-
+      if req.HasGeneration && req.Generation <= j.Restarts() {
+    put: |-
+      if req.HasGeneration && req.Generation <= j.Restarts() && !fault("flow.old-generation-stores") {
+
+- id: flow.restart-loses-signals
+  side: broker
+  breaks: [Q-247]
+  what: drops the untaken signals at a restart
+  killed_by: [FLOW-RESTART]
+  edits:
+  - file: broker/queue/internal/flow/restart.go
+    find: |-
+      case marks[s.Name] == rows.Untaken && !s.exact:
+    put: |-
+      case marks[s.Name] == rows.Untaken && !s.exact && !fault("flow.restart-loses-signals"):
+
+- id: flow.clock-stands-still
+  side: broker
+  breaks: [Q-249]
+  what: does not move a job's clock by the time that is skipped
+  killed_by: [FLOW-RESTART]
+  edits:
+  - file: broker/queue/jobclock.go
+    find: |-
+      if ms > 0 {
+    put: |-
+      if ms > 0 && !fault("flow.clock-stands-still") {
+
 - id: flow.running-job-forgets
   side: broker
   breaks: [Q-228]
@@ -6231,9 +6327,9 @@
   edits:
   - file: broker/queue/chores.go
     find: |-
-      step.Children && !n.HasOutcome()
+      step.EndsChildren()
     put: |-
-      step.Children && !n.HasOutcome() && !fault("flow.orphans-run")
+      step.EndsChildren() && !fault("flow.orphans-run")
 
 - id: flow.child-behind-parent
   side: broker
@@ -6524,9 +6620,9 @@
   edits:
   - file: broker/queue/failstep.go
     find: |-
-      if !req.Failure.Abandoned {
+      if !req.Failure.Abandoned && !req.Cancelled {
     put: |-
-      if !req.Failure.Abandoned && !fault("history.step-failure-without-trace") {
+      if !req.Failure.Abandoned && !req.Cancelled && !fault("history.step-failure-without-trace") {
 
 - id: values.unknown-file
   side: broker

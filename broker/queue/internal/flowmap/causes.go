@@ -9,7 +9,7 @@ import (
 
 // causes returns the jobs that break the flow, by ID: dead letters that did not die of another job, and
 // cancelled jobs that a step needs. A failure below a step that allows it or has timed out is none,
-// because the handler may have compensated for it.
+// because the handler may have compensated for it. But a child's failed clean-up holds a parent that is being cancelled.
 func (s *Survey) causes() (dead, cancelled []*node) {
 	needed, seen := s.roots(), map[*node]bool{}
 	for i := 0; i < len(needed); i++ {
@@ -18,12 +18,13 @@ func (s *Survey) causes() (dead, cancelled []*node) {
 			dead = append(dead, n)
 		}
 		for _, step := range n.Steps {
-			if step.AllowFailure || step.TimedOut || n.State == adminapi.FlowJobStateCancelled {
+			tolerant := step.AllowFailure || step.TimedOut
+			if tolerant && !n.CancelRequested || n.State == adminapi.FlowJobStateCancelled {
 				continue
 			}
 			for _, member := range s.below(n, step.Name) {
 				switch {
-				case seen[member]:
+				case seen[member], tolerant && !member.CancelRequested:
 				case member.State != adminapi.FlowJobStateCancelled:
 					seen[member], needed = true, append(needed, member)
 				case n.State != adminapi.FlowJobStateCompleted:

@@ -121,3 +121,14 @@ func TestOnlyTheChosenJobShowsAllItsSteps(t *testing.T) {
 	fromChild, chosen := g.survey(Ref{}, "").Picture().Jobs[1], g.survey(root, "").Picture().Jobs[1]
 	expect(t, "100 11 s 100", fromChild.StepCount, len(fromChild.Steps), fromChild.Steps[0].Name, len(chosen.Steps))
 }
+
+func TestFailedCleanUpOfAChildIsRetried(t *testing.T) {
+	g := newGraph()
+	dead, cancelled := g.add(1, "dead")[0], g.add(1, "cancelled")[0]
+	root := g.waiting(dead, cancelled)
+	parent := &g.jobs[root.ID]
+	parent.State, parent.DiedOfStep, parent.Steps[0].AllowFailure = "blocked", false, true
+	expect(t, "[]", retried(g.survey(root, "")))
+	parent.CancelRequested, g.jobs[dead.ID].CancelRequested = true, true
+	expect(t, "[0]", retried(g.survey(root, "")))
+}
