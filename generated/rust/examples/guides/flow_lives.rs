@@ -4,8 +4,9 @@
 
 use std::future::pending;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
+use chrono::{DateTime, Months, Utc};
 use fitzwire::testing::{RunFlowOptions, run_flow};
 use fitzwire::{
     Client, Code, ConsumeOptions, Error, FinalError, QueueCancelOptions, QueueConsumer, QueueJobState, QueueMessage,
@@ -17,9 +18,7 @@ use tokio::sync::Notify;
 type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 const DAY: Duration = Duration::from_hours(24);
-const YEAR: Duration = Duration::from_hours(8766);
-/// The average month. A real plan would use a calendar.
-const MONTH: Duration = YEAR.checked_div(12).unwrap();
+const YEAR: Duration = Duration::from_hours(366 * 24);
 
 #[derive(Serialize, Deserialize)]
 struct ToolCall {
@@ -59,18 +58,18 @@ async fn approve(agents: &typed::Queue<String>, id: u64, call_id: &str) -> std::
 struct Plan {
     customer: String,
     month: u32,
-    due: SystemTime,
+    due: DateTime<Utc>,
 }
 
 impl Plan {
     fn next_month(self) -> Self {
-        Self { month: self.month + 1, due: self.due + MONTH, ..self }
+        Self { month: self.month + 1, due: self.due + Months::new(1), ..self }
     }
 }
 
 async fn subscription(job: &QueueMessage, app: &App, plan: Plan) -> Result {
     job.flow(async |flow| {
-        if flow.wait_until::<()>("stop", plan.due).await.is_some() {
+        if flow.wait_until::<()>("stop", plan.due.into()).await.is_some() {
             return Ok(());
         }
         let key = format!("{}/{}", plan.customer, plan.month); // an idempotency key
@@ -134,7 +133,7 @@ async fn three_years_are_billed_36_times(client: &Client) -> Result {
     let handler = typed::handler(async move |plan, job| subscription(&job, &shared, plan).await);
     let _worker = plans.consume(handler, ConsumeOptions::default()).await?;
 
-    let plan = Plan { customer: "ada".into(), month: 1, due: SystemTime::now() + MONTH };
+    let plan = Plan { customer: "ada".into(), month: 1, due: Utc::now() + Months::new(1) };
     let id = plans.send(&plan, SendOptions::default()).await?;
     run_flow(client, plans.route(), id, RunFlowOptions::default().advance(3 * YEAR)).await?;
     assert_eq!(app.calls().len(), 36);

@@ -471,7 +471,7 @@ async fn a_suspension_drops_the_code_also_in_another_task() {
 #[tokio::test]
 async fn combinators_see_the_same_order_in_every_run() {
     static RUNS: Mutex<Vec<Vec<u32>>> = Mutex::new(Vec::new());
-    with_client(ConnectOptions::new(), &[], async |client| {
+    with_client(ConnectOptions::new(), &["--limit=queue_stay_steps_min=100000"], async |client| {
         let racing = async |job: QueueMessage| {
             job.flow(async |flow| {
                 let mut seen = Vec::new();
