@@ -27,17 +27,19 @@ export function isUnanswered(error: unknown): boolean {
 
 /**
  * Is `exchangeKeyed` that outlasts any outage, until `cancelled` aborts. The first attempt ignores that signal, and an
- * error response ends the attempts, so that a full quota stalls nothing in silence (Q-155).
+ * error response ends the attempts, so that a full quota stalls nothing in silence (Q-155). `timedOut` is the error of
+ * a first attempt that the caller has made.
  */
 export async function exchangeUntil<Q, A>(
   engine: Engine,
   op: Operation<Q, A>,
   request: Q,
   cancelled: () => AbortSignal,
+  timedOut?: unknown,
 ): Promise<A> {
-  let signal: AbortSignal | undefined;
-  let unanswered: unknown;
-  for (let failures = 0; ; failures++) {
+  let signal = timedOut === undefined ? undefined : cancelled();
+  let unanswered = timedOut;
+  for (let failures = timedOut === undefined ? 0 : 1; ; failures++) {
     try {
       if (signal !== undefined) await engine.pause(engine.delay(retryBackoff, failures - 1), signal);
       return await exchangeKeyed(engine, op, request, signal);

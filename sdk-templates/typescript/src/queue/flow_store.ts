@@ -93,8 +93,10 @@ export class FlowStore {
     this.#values = new OrderedWrites(engine, {
       once: (session, request) =>
         session.exchange(queueSetStep, session.offers(Capability.flowJournal) ? request : { ...request, ...noJournal }),
-      untilAnswered: (request) =>
-        withJournal(engine, request, (sent) => exchangeUntil(engine, queueSetStep, sent, () => handling.cancellation)),
+      untilAnswered: (request, timedOut) =>
+        withJournal(engine, request, (sent) =>
+          exchangeUntil(engine, queueSetStep, sent, () => handling.cancellation, timedOut),
+        ),
     });
   }
 

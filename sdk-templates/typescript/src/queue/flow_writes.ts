@@ -1,6 +1,6 @@
 // Stores the values of concurrent steps without waiting for each other's fsync, and keeps their order (Q-259).
 
-import { isUnsent } from '../base/failures.js';
+import { isLost, isUnsent } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { isUnanswered } from '../durable/resend.js';
@@ -9,8 +9,8 @@ import { isUnanswered } from '../durable/resend.js';
 export interface Senders<Q, A> {
   /** Makes one attempt in this session, which must be sent before the function returns or be queued in order. */
   once(session: Session, request: Q): Promise<A>;
-  /** Repeats it until it is answered, in whatever session there is. */
-  untilAnswered(request: Q): Promise<A>;
+  /** Repeats it until it is answered, in whatever session there is. `timedOut` is the error of an attempt in vain. */
+  untilAnswered(request: Q, timedOut: unknown): Promise<A>;
 }
 
 interface Write<Q, A> {
@@ -57,7 +57,8 @@ export class OrderedWrites<Q, A> {
     try {
       if (write.reply === undefined) return await this.#resend(write);
       return await write.reply.catch((error: unknown) => {
-        if (isUnanswered(error) || isUnsent(error)) return this.#resend(write);
+        if (isLost(error) || isUnsent(error)) return this.#resend(write);
+        if (isUnanswered(error)) return this.#resend(write, error);
         throw error;
       });
     } finally {
@@ -65,10 +66,10 @@ export class OrderedWrites<Q, A> {
     }
   }
 
-  async #resend(write: Write<Q, A>): Promise<A> {
+  async #resend(write: Write<Q, A>, timedOut?: unknown): Promise<A> {
     this.#session = undefined;
     try {
-      return await this.#senders.untilAnswered(write.request);
+      return await this.#senders.untilAnswered(write.request, timedOut);
     } finally {
       this.#pending.delete(write);
       this.#session = this.#engine.usable;
