@@ -93,6 +93,19 @@ func TestGracefulCancel(t *testing.T) {
 			equal(t, j.end().State, fitz.QueueJobStateCancelled)
 			equal(t, fmt.Sprint(j.callsOf("a"), j.callsOf("b"), j.callsOf("close")), "1 1 1")
 		})
+		t.Run("a wait beside a running step", func(t *testing.T) {
+			running := make(chan struct{})
+			thinks := func(c call) answer {
+				close(running)
+				return hang(c)
+			}
+			branches := allOf([]Op{step("think")}, []Op{step("ask"), wait("approval"), step("tool")})
+			j := x.start(t, behaviours{"think": thinks, "ask": blockedUntil(running)}, guard(branches).catch(closeBox).rethrow())
+			j.await(func(fitz.QueueJobRecord) bool { return j.steps() != "" })
+			j.cancel()
+			equal(t, j.end().State, fitz.QueueJobStateCancelled)
+			equal(t, fmt.Sprint(j.callsOf("think"), j.callsOf("tool"), j.callsOf("close")), "1 0 1")
+		})
 		t.Run("children first", func(t *testing.T) {
 			child, body := x.add(behaviours{"work": hang}.answer, scope(guard(step("work")).catch(nap("grace"), step("undo"))))
 			parentAfterChild := func(c call) answer { return answer{Value: fmt.Sprint(child.callsOf("undo"))} }
