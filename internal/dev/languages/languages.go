@@ -86,7 +86,7 @@ var Table = []Language{
 		API: []string{"node", "api/main.js"},
 
 		Lint: [][]string{
-			{"npx", "biome", "check", "--config-path=biome.json", ".", "../../internal/dev/peers/jobs/client.ts"},
+			{"npx", "biome", "check", "--config-path=biome.json", ".", "../../internal/dev/peers/jobs/client.ts", "../../internal/dev/peers/jobs/restate/client.ts"},
 			{"npx", "tsc", "-p", "broker"},
 		},
 		Imports: ImportRule{

@@ -64,6 +64,8 @@ type server struct {
 	commands *json.Encoder
 	answers  *json.Decoder
 	kill     func() // with SIGKILL; returns when the process is gone
+	// enter precedes the command of a client program, if the server has a network namespace of its own.
+	enter []string
 }
 
 func (b *bench) spawn(dir string, args ...string) (*server, error) {
@@ -100,7 +102,7 @@ func (b *bench) start(kind string) (*server, error) {
 	return b.startIn(kind, dir)
 }
 
-// startIn runs Redis, PostgreSQL, fitzd, or this program as one of the embedded servers.
+// startIn runs Redis, PostgreSQL, Restate, fitzd, or this program as one of the embedded servers.
 func (b *bench) startIn(kind, dir string) (*server, error) {
 	plain, secure := strings.CutPrefix(kind, secured)
 	if plain, flushes := strings.CutPrefix(plain, flushing); plain == redisServer {
@@ -109,6 +111,8 @@ func (b *bench) startIn(kind, dir string) (*server, error) {
 	switch {
 	case kind == postgresServer:
 		return b.startPostgres(dir)
+	case kind == restateServer:
+		return b.startRestate(dir)
 	case kind == oneProcServer:
 		return b.startFitzd(dir, append([]string{"env", "GOMAXPROCS=1", b.fitzd}, singleArgs...)...)
 	case kind == fitzServer && b.broker != "":

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/internal/dev/languages"
@@ -19,6 +20,7 @@ var errMissing = errors.New("a program is missing")
 // The benchmark runs in the root of the source tree, to which these paths are relative.
 const (
 	programFolder  = "internal/dev/peers/jobs"
+	restateFolder  = programFolder + "/restate"
 	sdkPython      = ".task/python/bin/python"
 	pythonPackages = ".task/peers-python"
 	rustTarget     = ".task/peers-rust"
@@ -41,6 +43,15 @@ var (
 			{"sdk-templates/typescript/node_modules/.bin/tsc", "-p", programFolder},
 		},
 		command: []string{"node", programFolder + "/client.js"},
+	}
+	// restateProgram has a package of its own, so that only its rows download Restate's large server.
+	restateProgram = &program{
+		language: "typescript", builtSDK: true,
+		install: [][]string{
+			{"npm", "ci", "--silent", "--ignore-scripts", "--prefix", restateFolder},
+			{"sdk-templates/typescript/node_modules/.bin/tsc", "-p", restateFolder},
+		},
+		command: []string{"node", restateFolder + "/client.js"},
 	}
 	pythonProgram = &program{
 		language: "python", builtSDK: true,
@@ -113,7 +124,7 @@ func (b *bench) startProgram(p *program, library string, s *server, queue string
 		return nil, err
 	}
 	_, core, _ := strings.Cut(b.cores, ",")
-	client, err := b.spawnOn(core, "", append(p.command, library, s.Address, queue)...)
+	client, err := b.spawnOn(core, "", slices.Concat(s.enter, p.command, []string{library, s.Address, queue})...)
 	if err != nil {
 		return nil, err
 	}

@@ -29,8 +29,8 @@ type row struct {
 
 func allRows() []row {
 	rows := slices.Concat(leaseRows(), besideRows(), noticeRows(), rpcRows(), kvRows(), watchRows(), storeRows(), queueRows(),
-		jobsRows(), flowRows(), []row{stepsRow()}, streamRows(), consumerRows(), commitRows(), sustainedRows(), bodyRows(), fileRows(),
-		clusterRows(), conditionRows(), procsRows(), sdkRows(), libraryRows(), httpRows())
+		jobsRows(), flowRows(), []row{stepsRow()}, restateRows(), streamRows(), consumerRows(), commitRows(), sustainedRows(),
+		bodyRows(), fileRows(), clusterRows(), conditionRows(), procsRows(), sdkRows(), libraryRows(), httpRows())
 	for i, r := range rows {
 		if r.sameAs != "" {
 			rows[i].inherit(rows[slices.IndexFunc(rows, func(first row) bool { return first.Name == r.sameAs })])

@@ -28,10 +28,11 @@ type task struct {
 	Batch       int    `json:"batch"`       // jobs in one send call
 	Concurrency int    `json:"concurrency"` // send calls in flight, or handlers
 	Prefetch    int    `json:"prefetch"`
-	Priorities  int    `json:"priorities"` // over which the jobs are spread; only the Node.js client has them
-	Groups      int    `json:"groups"`     // the same
-	MaxAttempts uint32 `json:"-"`          // of each job; only the Go client has it
-	Result      bool   `json:"-"`          // each job's body is its result; the same
+	Priorities  int    `json:"priorities"`     // over which the jobs are spread; only the Node.js client has them
+	Groups      int    `json:"groups"`         // the same
+	Steps       int    `json:"steps,omitzero"` // of each flow; only the client of the flow-ts rows has them
+	MaxAttempts uint32 `json:"-"`              // of each job; only the Go client has it
+	Result      bool   `json:"-"`              // each job's body is its result; the same
 }
 
 func sending(jobs int) task {
@@ -180,14 +181,22 @@ func (t task) on(kind string, side jobsSide) setup {
 		switch t.Do {
 		case sendJobs:
 			t.fillEachRound(l, w, jobs)
-		case runFlows:
-			l.steps = []step{func() (int, error) { return t.Jobs, w.run(t) }}
+		case runFlows, runSteps, runLoop, runSignal:
+			l.steps = []step{func() (int, error) { return t.operations(), w.run(t) }}
 			l.drain = func() error { return jobs.expect(0) }
 		default:
 			t.emptyEachRound(l, w, jobs)
 		}
 		return l, nil
 	})
+}
+
+// operations returns what a task of flows counts: the rounds of a loop, and otherwise whole flows.
+func (t task) operations() int {
+	if t.Do == runLoop {
+		return t.Jobs * t.Steps
+	}
+	return t.Jobs
 }
 
 // fillEachRound repeats the task for the length of a round, and then counts the jobs in the queue.
