@@ -39,7 +39,7 @@ func (b *bench) startRestate(dir string) (*server, error) {
 	s, err := b.spawnIsolated(dir, "env",
 		"RESTATE_INGRESS__BIND_ADDRESS="+bound.Address, "RESTATE_ADMIN__BIND_ADDRESS="+bound.Admin,
 		"RESTATE_BIND_IP="+loopback, "RESTATE_ADVERTISED_HOST="+loopback, "RESTATE_LISTEN_MODE=tcp",
-		"RESTATE_DISABLE_TELEMETRY=true", "RESTATE_LOG_FILTER=error",
+		"RESTATE_DISABLE_TELEMETRY=true", "RESTATE_LOG_FILTER=error,octocrab=off", // octocrab logs the failed update check
 		program, "--no-logo", "--base-dir", dataOf(dir))
 	if err != nil {
 		return nil, err
