@@ -261,7 +261,7 @@ clauses:
   Q-257: {proof: [{test: conformance/flows TestWorkerHandsOverAtSIGTERM}]}
   Q-258: {proof: [{test: conformance/flows TestLongLoopStaysInItsWorker}]}
   Q-259: {proof: [{test: conformance/flows TestReplayReadsResultsTogether}, {test: conformance/flows TestConcurrentStepsShareFsyncs}]}
-  Q-260: {proof: [{test: sdk-templates/go/package/tests TestProcessHookSurroundsHandlers}]}
+  Q-260: {proof: [{test: sdk-templates/go/package/tests TestHooksCompose}]}
   # flow-scope.md
   Q-170: {proof: [{test: conformance/flows TestScope}]}
   Q-177: {proof: [{test: conformance/flows TestScope}]}

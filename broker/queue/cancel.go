@@ -137,16 +137,20 @@ func (f *family) recallIfDue(j *backlog.Job) {
 	if j.State() != backlog.Reserved || j.Run().Recalled || !f.Flows.CancelDue(j) {
 		return
 	}
-	j.Note(func(run *backlog.Run) { run.Recalled = true })
 	w := f.Matcher.Workers()[j.Holder()]
-	if w == nil || !w.Session.Wants(wire.CapFlowJournal) || !j.Run().InScope && !f.Flows.HasBegun(j) {
-		recalls{j.Holder(): {j.ID}}.push(f)
+	switch cleansUp := w != nil && w.Session.Wants(wire.CapFlowJournal); {
+	case cleansUp && j.Run().InScope:
+		recall := &wire.QueueRecall{MessageIds: []uint64{j.ID}, Graceful: true, HasGraceful: true}
+		w.Session.Relay(wire.TypeQueueRecall, domain.Encode(recall))
+	case cleansUp && f.Flows.HasBegun(j): // no step runs yet, and a worker that released the job would get it again
 		return
+	default:
+		recalls{j.Holder(): {j.ID}}.push(f)
 	}
-	w.Session.Relay(wire.TypeQueueRecall, domain.Encode(&wire.QueueRecall{MessageIds: []uint64{j.ID}, Graceful: true, HasGraceful: true}))
+	j.Note(func(run *backlog.Run) { run.Recalled = true })
 }
 
-// repeatRecall follows a KEEP, whose holder may have missed the recall during a reconnect or a failover.
+// repeatRecall follows a request whose holder may have missed the recall during a reconnect or a failover.
 func (f *family) repeatRecall(j *backlog.Job) {
 	if f.Flows.CancelDue(j) {
 		j.Note(func(run *backlog.Run) { run.Recalled = false })

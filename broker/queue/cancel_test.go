@@ -238,3 +238,20 @@ func TestChildrenOfACleanUpContinue(t *testing.T) {
 		s.hasNoSteps()
 	}
 }
+
+// a worker that keeps a job before it starts the handler would release it at each recall, for ever.
+func TestFlowIsRecalledOnlyInItsScope(t *testing.T) {
+	w, s, d := startJournal(t, nil)
+	s.call(d, "open", "")
+	s.settle(outcome(d, release, ""))
+	s.cancelGracefully(d.MessageID)
+	d = s.next()
+	s.keep(d, 10)
+	equal(t, s.recalls(), "[]")
+
+	s.restart()
+	s = w.journaler()
+	s.keep(d, 10)
+	equal(t, s.tryCall(d, "open", following("")), wire.CodeQueueJobCancelled)
+	equal(t, s.recalls(), "[true]")
+}

@@ -21,6 +21,9 @@ import (
 func (f *family) openScope(s peer.Session, j *backlog.Job, isCall bool) *domain.Rejection {
 	if run := j.Run(); !run.InScope || !isCall && run.Unfit != "" {
 		j.Note(func(run *backlog.Run) { run.InScope, run.Unfit = true, "" })
+		if isCall { // the scope was opened before a failover, and its steps may be running
+			f.repeatRecall(j)
+		}
 	}
 	if !s.Wants(wire.CapFlowJournal) && f.Flows.HasEntries(j.ID) {
 		noteUnfit(j, "the flow has a journal, which this worker's SDK does not check")

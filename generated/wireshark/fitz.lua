@@ -2384,7 +2384,7 @@ layouts["queue.recall"] = {
   {name = "paused", kind = "bool", presence = "tail_flag",
     doc = "They are only paused: release those that have not started, and let the others run."},
   {name = "graceful", kind = "bool", presence = "tail_flag",
-    doc = "They have a graceful cancel: release those that have not started, and cancel the running steps of the others."},
+    doc = "They have a graceful cancel, which cancels only their running steps."},
 }
 layouts["stream.entry"] = {
   {name = "resource_offset", kind = "number", size = 8,

@@ -13834,8 +13834,7 @@ type QueueRecall struct {
 	// They are only paused: release those that have not started, and let the others run; on the wire only with HasPaused.
 	Paused    bool
 	HasPaused bool
-	// They have a graceful cancel: release those that have not started, and cancel the running steps of the others; on the
-	// wire only with HasGraceful.
+	// They have a graceful cancel, which cancels only their running steps; on the wire only with HasGraceful.
 	Graceful    bool
 	HasGraceful bool
 }

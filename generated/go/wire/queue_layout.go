@@ -5300,7 +5300,7 @@ var layoutQueueRecall = codec.Layout{
 			Name:     "graceful",
 			Field:    &fieldQueueRecall_Graceful,
 			Type:     codec.TypeBool,
-			Doc:      "They have a graceful cancel: release those that have not started, and cancel the running steps of the others.",
+			Doc:      "They have a graceful cancel, which cancels only their running steps.",
 			Presence: codec.TailFlagged,
 		},
 	},

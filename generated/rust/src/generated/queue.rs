@@ -5783,7 +5783,7 @@ pub struct QueueRecall {
     pub message_ids: Vec<u64>,
     /// They are only paused: release those that have not started, and let the others run.
     pub paused: Option<bool>,
-    /// They have a graceful cancel: release those that have not started, and cancel the running steps of the others.
+    /// They have a graceful cancel, which cancels only their running steps.
     pub graceful: Option<bool>,
     pub _extensible: (),
 }

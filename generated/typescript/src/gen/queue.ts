@@ -5104,7 +5104,7 @@ export interface QueueRecall {
   readonly messageIds: readonly bigint[];
   /** They are only paused: release those that have not started, and let the others run. */
   readonly paused?: boolean | undefined;
-  /** They have a graceful cancel: release those that have not started, and cancel the running steps of the others. */
+  /** They have a graceful cancel, which cancels only their running steps. */
   readonly graceful?: boolean | undefined;
 }
 

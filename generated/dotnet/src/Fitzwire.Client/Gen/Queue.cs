@@ -7055,9 +7055,7 @@ internal sealed record QueueRecall
     /// <summary>They are only paused: release those that have not started, and let the others run.</summary>
     public bool? Paused { get; init; }
 
-    /// <summary>
-    /// They have a graceful cancel: release those that have not started, and cancel the running steps of the others.
-    /// </summary>
+    /// <summary>They have a graceful cancel, which cancels only their running steps.</summary>
     public bool? Graceful { get; init; }
 }
 

@@ -5679,7 +5679,7 @@ class QueueRecall:
     paused: bool | None = None
     """They are only paused: release those that have not started, and let the others run."""
     graceful: bool | None = None
-    """They have a graceful cancel: release those that have not started, and cancel the running steps of the others."""
+    """They have a graceful cancel, which cancels only their running steps."""
 
 
 def write_queue_recall(w: Writer, v: QueueRecall) -> None:
