@@ -116,6 +116,8 @@ pub(super) struct State {
     pub replayed: Vec<StepFailed>,
     /// What the scope's code has got of a graceful cancel.
     pub cancellations: Vec<FlowCancelled>,
+    /// How many calls had begun when it got the first of them.
+    pub begun_before_clean_up: usize,
     /// A `cancellable` is dropping its code.
     pub is_unwinding: bool,
 }

@@ -127,7 +127,7 @@ impl Scope {
                 None => Ok((!listed.timed_out).then(|| listed.value.clone().unwrap_or_default())),
             },
             _ => {
-                self.act_on(self.view(|state| state.failures.len())).await?;
+                self.act_on(self.view(|state| state.failures_before_wait(number))).await?;
                 let request = QueueAwaitStepRequest { any, reset_attempts: Some(true), ..request };
                 self.send_wait(&step, request, entry).await?
             }

@@ -10,7 +10,7 @@ use std::task::Poll;
 
 use super::call::Call;
 use super::failure::StepFailed;
-use super::scope::{Ended, NewFailure, Scope};
+use super::scope::{Ended, NewFailure, Scope, State};
 use crate::base::error::{Error, failure};
 use crate::generated::defaults::{FLOW_CANCELLED_MESSAGE, FLOW_STILL_RUNNING_MESSAGE};
 use crate::generated::errors::Code;
@@ -70,6 +70,16 @@ pub(super) fn is_cancelled(step: &QueueStep) -> bool {
     step.cancelled == Some(true)
 }
 
+impl State {
+    /// Returns how many failures are stored before a wait's request. For a wait that is older than the clean-up, those
+    /// end before the cancellation. Otherwise the broker would take the wait for a part of the clean-up.
+    pub(super) fn failures_before_wait(&self, number: usize) -> usize {
+        let is_older = number < self.begun_before_clean_up;
+        let unstored = self.failures[self.stored..].iter();
+        self.stored + unstored.take_while(|failure| !(is_older && failure.is_cancellation)).count()
+    }
+}
+
 impl Scope {
     /// Runs code, and drops it if one of its calls is cancelled.
     pub async fn cancellable<F: Future>(&self, code: F) -> Result<F::Output, FlowCancelled> {
@@ -94,6 +104,9 @@ impl Scope {
     pub(super) async fn raise(&self, cancelled: FlowCancelled) -> Ended {
         self.update(|state| {
             state.begun_before_failure = state.begun;
+            if state.cancellations.is_empty() {
+                state.begun_before_clean_up = state.begun;
+            }
             state.cancellations.push(cancelled.clone());
         });
         poll_fn(|_| match RAISED.try_with(|raised| raised.set(Some(cancelled.clone()))) {
