@@ -68,6 +68,7 @@ func (f *family) Init() {
 	f.Budget, f.roomTimer.family, f.patrol.family = f.domain.Budget, f, f
 	f.waiters = waiters{family: f, byJob: map[*backlog.Job]*list.List{}, bySession: map[uint64][]*waiter{}}
 	f.stays = stays{family: f, byJob: map[*backlog.Job]*stay{}, bySession: map[uint64]int64{}}
+	f.stays.bySelector = map[string]map[*stay]bool{}
 	f.unstored.family, f.unstored.byStep = f, map[sessionStep]*unstoredResult{}
 	f.Matcher = matching.New(matching.Env{
 		Limits: f.Limits, Clock: f.Clock,

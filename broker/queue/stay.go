@@ -1,10 +1,9 @@
 package queue
 
 import (
+	"cmp"
 	"slices"
 	"time"
-
-	"github.com/tidwall/btree"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -27,7 +26,7 @@ type stays struct {
 	byJob     map[*backlog.Job]*stay
 	bySession map[uint64]int64 // how many each has
 	// bySelector groups them by their workers' selectors, so that a ready job finds those in its way.
-	bySelector btree.Map[string, *btree.Map[uint64, *stay]]
+	bySelector map[string]map[*stay]bool
 	changed    []*stay // whose jobs have left their suspension in this critical section
 }
 
@@ -69,12 +68,11 @@ func (x *stays) plan(s peer.Session, call peer.Call, j *backlog.Job, step *flow.
 	if j.Kept() {
 		st.keepMs = j.HoldMs
 	}
-	group, found := x.bySelector.Get(taker.Selector.Text())
-	if !found {
-		group = &btree.Map[uint64, *stay]{}
-		x.bySelector.Set(taker.Selector.Text(), group)
+	selector := taker.Selector.Text()
+	if x.bySelector[selector] == nil {
+		x.bySelector[selector] = map[*stay]bool{}
 	}
-	group.Set(j.ID, st)
+	x.bySelector[selector][st] = true
 	x.byJob[j] = st
 	x.bySession[s.Number()]++
 	return st
@@ -140,10 +138,9 @@ func (st *stay) forget() {
 	if x.bySession[session] == 0 {
 		delete(x.bySession, session)
 	}
-	group, _ := x.bySelector.Get(selector)
-	group.Delete(st.job.ID)
-	if group.Len() == 0 {
-		x.bySelector.Delete(selector)
+	delete(x.bySelector[selector], st)
+	if len(x.bySelector[selector]) == 0 {
+		delete(x.bySelector, selector)
 	}
 }
 
@@ -162,11 +159,15 @@ func (x *stays) dropSession(session uint64) {
 // yieldTo ends the stays whose workers could take a ready job of a queue, for which no request waits.
 func (x *stays) yieldTo(q *backlog.Queue) {
 	var inTheWay []*stay
-	for _, group := range x.bySelector.Scan {
-		if _, first, _ := group.Min(); first.taker.Selector.Matches(q.Route) {
-			inTheWay = append(inTheWay, group.Values()...)
+	for _, group := range x.bySelector {
+		for st := range group {
+			if !st.taker.Selector.Matches(q.Route) {
+				break
+			}
+			inTheWay = append(inTheWay, st)
 		}
 	}
+	slices.SortFunc(inTheWay, func(a, b *stay) int { return cmp.Compare(a.job.ID, b.job.ID) })
 	for _, st := range inTheWay {
 		st.end()
 	}

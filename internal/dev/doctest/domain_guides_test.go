@@ -100,7 +100,7 @@ func TestExcerpts(t *testing.T) {
 	for _, name := range []string{"telemetry", "watermill"} { // TestGoBlocks lacks their libraries
 		program += read(t, "sdk-templates/go/adapters/examples/"+name+"/main.go")
 	}
-	for _, name := range []string{"order.go", "patterns.go", "main_test.go"} {
+	for _, name := range []string{"order.go", "patterns.go", "main_test.go", "lives.go", "lives_test.go"} {
 		program += read(t, "sdk-templates/go/examples/flow/"+name)
 	}
 	excerpts := slices.DeleteFunc(blocks(t, "go"), func(b Block) bool { return !b.Excerpt() })

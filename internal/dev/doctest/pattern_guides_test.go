@@ -48,6 +48,7 @@ var patternExamples = []struct {
 var continuedGuides = []string{
 	"docs/guides/job-status.md", "docs/guides/job-rates.md", "docs/guides/job-changes.md", "docs/guides/job-callbacks.md",
 	"docs/guides/flow-handlers.md", "docs/guides/flow-changes.md", "docs/guides/testing-flows.md", observerGuide,
+	"docs/guides/flow-cancel.md", "docs/guides/flow-lives.md",
 }
 
 // goPatternExamples are the Go programs for the patterns that a guide describes without a block, with what they print.
