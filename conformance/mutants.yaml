@@ -6122,9 +6122,9 @@
   edits:
   - file: broker/queue/internal/flow/cancel.go
     find: |-
-      for range x.nodes[j.ID].LiveChildren {
+      for _, child := range x.nodes[j.ID].LiveChildren {
     put: |-
-      for range x.nodes[j.ID].LiveChildren { if fault("flow.cancel-overtakes-children") { break }
+      for _, child := range x.nodes[j.ID].LiveChildren { if fault("flow.cancel-overtakes-children") { break }
 
 - id: flow.cancel-ignores-shield
   side: broker

@@ -41,6 +41,9 @@ type fate struct {
 func (a *attempts) decide(j *backlog.Job, e outcome.Event) fate {
 	f := a.family
 	x := fate{Outcome: f.Jobs.Decide(j, e), job: j, to: backlog.Ready}
+	if x.DeadOf == outcome.DeadOfAttempts && j.Run().Interrupted && (x.Lost || f.Flows.CancelPending(j)) {
+		x.Outcome = f.Jobs.Decide(j, outcome.Event{Kind: outcome.Snoozed}) // its clean-up gets a run of its own
+	}
 	if f.isWithdrawn(j) && e.Kind != outcome.Corrupt {
 		x.Outcome = outcome.Outcome{Cancel: true, Lost: x.Lost}
 	}

@@ -34,7 +34,7 @@ func (f *family) cancelGracefully(j *backlog.Job) (change, *domain.Rejection) {
 	if unavailable := f.domain.Require(wire.CapFlowJournal); unavailable != nil {
 		return change{}, unavailable
 	}
-	if j.State() == backlog.Dead && !j.Reviving() && !j.CancelRequested() && f.Flows.HasBegun(j) {
+	if j.State() == backlog.Dead && !j.Reviving() && f.Flows.HasBegun(j) {
 		if rejection := checkNewerJobs(j); rejection != nil {
 			return change{}, rejection
 		}
@@ -45,7 +45,7 @@ func (f *family) cancelGracefully(j *backlog.Job) (change, *domain.Rejection) {
 // cancelWhenSteady requests the cancel now, or after the write that is about to replace the job's details.
 func (f *family) cancelWhenSteady(j *backlog.Job) change {
 	switch {
-	case j.Erased() || j.CancelRequested():
+	case j.Erased() || j.CancelRequested() && j.State() != backlog.Dead:
 		return change{}
 	case isChanging(j):
 		return change{again: func() change { return f.cancelWhenSteady(j) }}
@@ -81,6 +81,7 @@ func (c *chores) requestCancel(f *family, j *backlog.Job) {
 		return
 	}
 	j.SetDetails(&c.batch, requested)
+	j.Note(func(run *backlog.Run) { run.Interrupted = true })
 	if j.State() == backlog.Delayed && !j.Diverged() && !j.WaitsForRoom() && steerable(j, f.Clock.Now()) {
 		f.Jobs.Reschedule(&c.batch, j, 0)
 	}

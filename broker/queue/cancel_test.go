@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/store/storetest"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -254,4 +255,48 @@ func TestFlowIsRecalledOnlyInItsScope(t *testing.T) {
 	s.keep(d, 10)
 	equal(t, s.tryCall(d, "open", following("")), wire.CodeQueueJobCancelled)
 	equal(t, s.recalls(), "[true]")
+}
+
+//
+func TestCleanUpRunsAfterTheLastAttemptIsLost(t *testing.T) {
+	w := newWorld(t, nil)
+	s := w.journaler()
+	id := s.send(limited("order", 1))
+	s.call(s.next(), "think", "")
+	s.cancelGracefully(id)
+	w.Advance(time.Minute)
+	s.take(1, "order")
+	w.Advance(time.Minute)
+	w.statesFrom(id, "dead")
+	s.cancelGracefully(id)
+	equal(t, s.tryCall(s.next(), "think", following("")), wire.CodeQueueJobCancelled)
+}
+
+// the child replays a stored failure, and so never reaches a call that could be cancelled.
+func TestChildWithNoCleanUpLeftDoesNotHoldItsParent(t *testing.T) {
+	w, s, parent := startJournal(t, nil)
+	child := s.fanOut(parent, "child")[0]
+	s.call(child, "close", "")
+	s.settle(outcome(child, reject, "stored failure"))
+	w.Settle()
+	s.cancelGracefully(parent.MessageID)
+	s.settle(outcome(s.take(9, "child")[0], reject, "stored failure"))
+	w.Settle()
+	parent = s.nextInScope()
+	equal(t, s.beginAwait(parent, "pack", untimed).Result(nil), wire.CodeQueueJobCancelled)
+	s.settle(outcome(parent, complete, ""))
+	s.restart().w.statesFrom(child.MessageID, "dead")
+}
+
+//
+func TestFlowAtTheLimitOfStepsCleansUp(t *testing.T) {
+	_, s, d := startJournal(t, func(l *bounds.Limits) { l.QueueStepsMax = 2 })
+	s.call(d, "a", "")
+	s.call(d, "b", "")
+	equal(t, s.tryCall(d, "c", following("")), wire.CodeQueueBadRequest)
+	s.cancelGracefully(d.MessageID)
+	equal(t, s.tryCall(d, "c", following("")), wire.CodeQueueJobCancelled)
+	equal(t, s.actOnCancel(d, "c"), 0)
+	s.call(d, "close", "c")
+	equal(t, s.tryCall(d, "more", following("")), wire.CodeQueueBadRequest)
 }

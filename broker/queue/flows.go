@@ -27,7 +27,11 @@ func (d *Domain) Refuse(s peer.Session, call peer.Call, _ string, code wire.Code
 
 // checkNewStep rejects a step that a job cannot have. The same request adds planned others before it.
 func (f *family) checkNewStep(j *backlog.Job, name string, planned int) *domain.Rejection {
-	if f.Flows.ExceedsSteps(j.ID, name, int(f.Limits.QueueStepsMax)-planned) {
+	limit := int(f.Limits.QueueStepsMax)
+	if j.CancelRequested() { // a job at the limit must still be able to clean up
+		limit += limit/2 + 1
+	}
+	if f.Flows.ExceedsSteps(j.ID, name, limit-planned) {
 		return badRequest("step %q %s", name, f.textTooManySteps(j))
 	}
 	return nil

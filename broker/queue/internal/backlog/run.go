@@ -19,9 +19,10 @@ type Run struct {
 
 	Occurrence uint64 // the id of the successor that a schedule has sent, or 0
 
-	Recalled bool   // its holder was told of its graceful cancel
-	Taker    *Taker // nil unless the run may stay in its worker through a wait
-	StayedAt string // the step through whose wait the run has stayed, if that has begun this reservation
+	Interrupted bool   // its graceful cancel was requested during this reservation
+	Recalled    bool   // its holder was told of its graceful cancel
+	Taker       *Taker // nil unless the run may stay in its worker through a wait
+	StayedAt    string // the step through whose wait the run has stayed, if that has begun this reservation
 }
 
 // Taker is how a worker has asked for a job, so that it can be given the job again on the same terms.

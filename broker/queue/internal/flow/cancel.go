@@ -25,13 +25,16 @@ func (x *Index) CancelPending(j *backlog.Job) bool {
 	return j.CancelRequested() && !j.Erased() && !slices.ContainsFunc(x.nodes[j.ID].Steps(), func(s *Step) bool { return s.Cancelled })
 }
 
-// CancelDue reports whether such a cancel no longer waits for children.
+// CancelDue reports whether such a cancel no longer waits for children. A child that has had its run, and
+// has become a dead letter without getting its cancel, has no clean-up to finish.
 func (x *Index) CancelDue(j *backlog.Job) bool {
 	if !x.CancelPending(j) {
 		return false
 	}
-	for range x.nodes[j.ID].LiveChildren {
-		return false
+	for _, child := range x.nodes[j.ID].LiveChildren {
+		if child.State() != backlog.Dead || child.Reviving() || !x.CancelPending(child) {
+			return false
+		}
 	}
 	return true
 }
