@@ -46,7 +46,8 @@ func (f *Flow) Patched(ctx context.Context, name string) (bool, error) {
 		defer close(answer.known)
 		// The answer is shared, so the cancellation of one caller must not take it from the others.
 		decide := func(*flowCall) (bool, error) { return isNew, nil }
-		answer.patched, answer.err = storedAnswer(context.WithoutCancel(ctx), f, step, StepOptions{Added: !isNew}, decide)
+		options := StepOptions{Added: !isNew, Shield: true}
+		answer.patched, answer.err = storedAnswer(context.WithoutCancel(ctx), f, step, options, decide)
 	} else {
 		<-answer.known
 	}

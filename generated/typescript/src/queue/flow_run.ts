@@ -64,6 +64,8 @@ export class FlowRun {
   readonly #promises: FlowPromises = new FlowPromises((error) => this.#isEnd(error));
   readonly #unbegun: Set<string> = new Set(); // the names of the calls that were made after the code had returned
   readonly #unfinishedWaits: Set<string> = new Set(); // their steps; only a replay can have several
+  readonly #cancellableWaits: Set<string> = new Set(); // those that fail when the code gets its first `FlowCancelled`
+  readonly #cancelReturned: Deferred<void> = new Deferred(); // resolves at that moment
   readonly #over: Deferred<void> = new Deferred(); // resolves when the scope has ended, or its code has
   readonly #stopped: Deferred<void> = new Deferred(); // resolves when the scope has ended, or waits for no more calls
   readonly #unwound: Deferred<void> = new Deferred(); // resolves when the code has ended, or is stuck in a call
@@ -191,13 +193,20 @@ export class FlowRun {
    */
   noteFailure(failed: CallFailure): void {
     this.calls.noteFailure();
-    if (failed instanceof FlowCancelled) this.cancellation.noteReturned(failed);
+    if (failed instanceof FlowCancelled) this.#noteCancelled(failed);
     this.engine.platform.takeUnhandled?.(failed, () => {
       if (failed instanceof FlowCancelled) return void this.#promises.adopt({ observed: false }, failed);
       const text = `step ${quote(failed.step)} ${flowUnhandledFailureMessage}`;
       if (this.#settled || this.#handlerReturned) this.#report(new Error(text, { cause: failed }));
       else this.#reject(text, failed);
     });
+  }
+
+  /** Ends the waits that began before the clean-up, so that its calls may begin (Q-253). */
+  #noteCancelled(error: FlowCancelled): void {
+    this.cancellation.noteReturned(error);
+    for (const step of this.#cancellableWaits) this.#unfinishedWaits.delete(step);
+    this.#cancelReturned.resolve();
   }
 
   #report(error: unknown): void {
@@ -483,14 +492,20 @@ export class FlowRun {
     const { calls, journal } = this;
     calls.stopAwaiting(call);
     this.#unfinishedWaits.add(step);
+    const cancellable = !this.cancellation.isReturned && (!known || entry === undefined);
+    if (cancellable) this.#cancellableWaits.add(step);
     try {
       do {
-        if (!known && journal.holdsCalls) await journal.holdCall(step);
+        if (!known && journal.holdsCalls) {
+          const released = journal.holdCall(step);
+          await (cancellable ? Promise.race([released, this.#cancelReturned.promise]) : released);
+        }
         if (journal.holdsResult(entry)) await journal.holdResult();
         await calls.awaitRunning();
         await this.#answering;
         await new Promise<void>(nextTurn);
         this.check();
+        if (cancellable && this.cancellation.isReturned) throw new FlowCancelled(step);
       } while (calls.anyRuns || journal.holdsResult(entry) || this.#answering !== undefined);
       const answer = journal.during(requests());
       const answered = (): void => {
@@ -509,6 +524,7 @@ export class FlowRun {
       throw error;
     } finally {
       this.#unfinishedWaits.delete(step);
+      this.#cancellableWaits.delete(step);
     }
   }
 

@@ -67,6 +67,23 @@
   spelled:
     go: {results: flow.results}
 
+- why: TypeScript and Python take a wait's date as an option. The others have a positional timeout, and so calls of their own.
+  only:
+    go: [wait_until, first_until, wait_until_with, first_until_with]
+    go rust dotnet: [flow.wait_until, flow.first_until]
+    rust: [flow.wait_until_with_codec, flow.first_until_with_codec, flow.restart_with_codec]
+    typescript: [flow_wait_options.until]
+    python: [wait_options.until, first_options.until]
+
+- why: A Rust flow's waits return no error, so a cancel drops the code inside cancellable.
+  only: {rust: [flow.cancellable]}
+
+- why: Rust and .NET have no hooks, and report a step as a span. Go's adapter for OpenTelemetry is a module of its own, which
+    needs the queues of received jobs.
+  only:
+    go typescript python: [step_info, step_info.message_id, step_info.route, step_info.step, step_info.try]
+    go: [operation_info.received_routes]
+
 - why: TypeScript and Python take the type of a flow's value as an option. In TypeScript a timeout is one too, and a type
     describes what JSON makes of a value.
   only:
@@ -76,10 +93,10 @@
     typescript: {flow_step_options: step_options}
 
 - why: Go marks an error as final with a function, the name of a .NET exception has a suffix, and a JavaScript error has a name.
-  only: {typescript: [final.name, step_failed.name]}
+  only: {typescript: [final.name, step_failed.name, flow_cancelled.name]}
   spelled:
     go: {final: final_error}
-    dotnet: {step_failed_error: step_failed}
+    dotnet: {step_failed_error: step_failed, flow_cancelled_error: flow_cancelled}
 
 - why: The matrix drops the prefix Get of .NET methods, but in GetEntryAsync, GetManyAsync and GetUniqueAsync it is part
     of the name in every language.

@@ -37,7 +37,7 @@ internal sealed class FlowRequests(FlowScope scope)
         Wire.QueueStep? listed = Results.Listed(call.Name);
         bool isPatched = listed is { Call: not null }
             || !(scope.Journal.Holds(isThreaded: false) || Results.HasUntakenStep(_names));
-        call.IsAdded = !isPatched;
+        (call.IsAdded, call.IsShielded) = (!isPatched, true);
         return OwnStepAsync(call, _ => PatchCodec.Instance.Encode(isPatched));
     }
 
