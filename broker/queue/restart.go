@@ -75,7 +75,7 @@ func (c *settlements) restart(f *family, j *backlog.Job, body []byte) (release f
 	if err != nil {
 		return release, corruptFlow(j)
 	}
-	l, rejection := f.readLegacy(j, attachment)
+	l, rejection := f.readCarryover(j, attachment)
 	if rejection != nil {
 		return release, rejection
 	}
@@ -84,7 +84,7 @@ func (c *settlements) restart(f *family, j *backlog.Job, body []byte) (release f
 	if j.LargeBody > 0 {
 		f.Store.SetFiles(&c.batch, key, store.Files{Attachment: attachment})
 	}
-	c.steps = f.Flows.Restart(&c.batch, j, uint16(len(body)), l.Legacy)
+	c.steps = f.Flows.Restart(&c.batch, j, uint16(len(body)), l.Carryover)
 	x := f.attempts.decide(j, outcome.Event{Kind: outcome.Snoozed})
 	if x.to != backlog.Dead {
 		x.Details.Attempts, x.Details.Losses, x.Details.Cause, x.Details.ReasonBytes = 0, 0, rows.NoCause, 0
@@ -134,15 +134,15 @@ func (f *family) readEnvelope(j *backlog.Job) (headers []byte, attachment store.
 	return headers, files.Attachment, err
 }
 
-// legacy is a flow.Legacy with all its values, and a hold on their files.
-type legacy struct {
-	flow.Legacy
+// carryover is a flow.Carryover with all its values, and a hold on their files.
+type carryover struct {
+	flow.Carryover
 	hold *store.Hold
 }
 
-// readLegacy returns what a job leaves to its next generation. It also holds some other files.
-func (f *family) readLegacy(j *backlog.Job, files ...store.File) (l legacy, _ *domain.Rejection) {
-	l.Legacy = f.Flows.Legacy(j.ID)
+// readCarryover returns what a job leaves to its next generation. It also holds some other files.
+func (f *family) readCarryover(j *backlog.Job, files ...store.File) (l carryover, _ *domain.Rejection) {
+	l.Carryover = f.Flows.Carryover(j.ID)
 	for i := range l.Signals {
 		signal := &l.Signals[i]
 		if signal.Unread {
@@ -153,7 +153,7 @@ func (f *family) readLegacy(j *backlog.Job, files ...store.File) (l legacy, _ *d
 				err = f.Store.Corrupt(key)
 			}
 			if err != nil {
-				return legacy{}, corruptFlow(j)
+				return carryover{}, corruptFlow(j)
 			}
 			signal.Value = row.Content()
 		}
@@ -161,7 +161,7 @@ func (f *family) readLegacy(j *backlog.Job, files ...store.File) (l legacy, _ *d
 	}
 	hold, code, _ := f.Store.HoldBeyondLimits(files...)
 	if code != 0 {
-		return legacy{}, corruptFlow(j)
+		return carryover{}, corruptFlow(j)
 	}
 	l.hold = hold
 	return l, nil
@@ -187,7 +187,7 @@ func (s *Share) findHeir(f *family, p *completePart) (rejection *domain.Rejectio
 	if p.heir == nil || !f.domain.Stores(wire.CapFlowJournal) {
 		return nil
 	}
-	if p.legacy, rejection = f.readLegacy(p.job); rejection != nil {
+	if p.carryover, rejection = f.readCarryover(p.job); rejection != nil {
 		rejection.Part = p.index
 	}
 	return rejection

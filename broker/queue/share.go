@@ -45,7 +45,7 @@ type completePart struct {
 	session    uint64       // that stands for the holder if the part has no token; otherwise 0
 	job        *backlog.Job // that Check has found
 	heir       *sendPart    // that takes over the job's unique key, or nil
-	legacy     legacy       // that passes to the heir
+	carryover  carryover    // that passes to the heir
 }
 
 // NewShare returns a share without parts.
@@ -187,7 +187,7 @@ func (s *Share) Apply(batch *store.Batch, results []uint64) {
 	f := s.mailbox.Family
 	for i := range s.completions {
 		p := &s.completions[i]
-		for _, signal := range p.legacy.Signals { // so that none is logged as lost
+		for _, signal := range p.carryover.Signals { // so that none is logged as lost
 			f.Flows.Take(nil, p.job, signal.Step.Name)
 		}
 		s.completed.write(f, p.job, &p.settlement, nil)
@@ -202,7 +202,7 @@ func (s *Share) Apply(batch *store.Batch, results []uint64) {
 	s.writeSteps(f, batch, results)
 	for _, p := range s.completions {
 		if p.heir != nil && p.heir.sent.last != nil {
-			s.completed.steps = append(s.completed.steps, f.Flows.Inherit(batch, p.heir.sent.last, p.legacy.Legacy)...)
+			s.completed.steps = append(s.completed.steps, f.Flows.Inherit(batch, p.heir.sent.last, p.carryover.Carryover)...)
 		}
 	}
 }
@@ -211,8 +211,8 @@ func (s *Share) Apply(batch *store.Batch, results []uint64) {
 func (s *Share) EndAttempt() {
 	for i := range s.completions {
 		p := &s.completions[i]
-		p.legacy.hold.Release()
-		p.heir, p.legacy = nil, legacy{}
+		p.carryover.hold.Release()
+		p.heir, p.carryover = nil, carryover{}
 	}
 }
 

@@ -16,6 +16,8 @@ vars:
     - {operation: queue.closing, reason: "only a close sends it (Q-58)"}
     - {operation: queue.fail_step, reason: "only the scope of a flow sends it, inside a handler, for which a drain waits (Q-172)"}
     - {operation: queue.reserve, reason: "receive sends TAKE (Q-30)"}
+    - {operation: queue.restart, reason: "only the scope of a flow sends it, inside a handler, for which a drain waits (Q-255)"}
+    - {operation: queue.step_results, reason: "only the scope of a flow sends it, inside a handler, for which a drain waits (Q-259)"}
     - {operation: schedule.list, reason: "list sends LIST_V2"}
     - {operation: stream.begin, reason: "an append session opens with BEGIN_WAIT (S-60)"}
     - {operation: stream.read, reason: "read and follow send FETCH (S-61, S-62)"}

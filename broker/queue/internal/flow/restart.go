@@ -17,8 +17,8 @@ import (
 // What the next generation must know of deleted steps is a reminder: a mark in the journal whose name is a digest, and
 // so that of no step. The next restart deletes it with the journal.
 
-// Legacy is what a flow leaves to its next generation.
-type Legacy struct {
+// Carryover is what a flow leaves to its next generation.
+type Carryover struct {
 	Signals   []LeftSignal // untaken, oldest first
 	reminders []string
 }
@@ -39,8 +39,8 @@ func reminder(parts ...string) string {
 func keyReminder(name, key string) string { return reminder("key", name, key) }
 func sendReminder(step string) string     { return reminder("send", step) }
 
-// Legacy returns a job's untaken signals, and the keys of the others.
-func (x *Index) Legacy(id uint64) (l Legacy) {
+// Carryover returns a job's untaken signals, and the keys of the others.
+func (x *Index) Carryover(id uint64) (l Carryover) {
 	marks := x.Marks(id)
 	if marks == nil {
 		return l
@@ -69,8 +69,8 @@ func signalName(step string) string {
 	return step
 }
 
-// Inherit gives a legacy to a job without steps. Publish must follow for the steps that it returns.
-func (x *Index) Inherit(batch *store.Batch, j *backlog.Job, l Legacy) (written []*Step) {
+// Inherit gives a carryover to a job without steps. Publish must follow for the steps that it returns.
+func (x *Index) Inherit(batch *store.Batch, j *backlog.Job, l Carryover) (written []*Step) {
 	for _, name := range l.reminders {
 		x.addNote(batch, j, rows.Note{Kind: rows.Taken, Step: []byte(name)})
 	}
@@ -87,8 +87,8 @@ func (x *Index) Inherit(batch *store.Batch, j *backlog.Job, l Legacy) (written [
 	return written
 }
 
-// Restart gives a reserved job the size of its new body, and replaces its steps and its journal with its legacy.
-func (x *Index) Restart(batch *store.Batch, j *backlog.Job, size uint16, l Legacy) (written []*Step) {
+// Restart gives a reserved job the size of its new body, and replaces its steps and its journal with its carryover.
+func (x *Index) Restart(batch *store.Batch, j *backlog.Job, size uint16, l Carryover) (written []*Step) {
 	n := x.nodes[j.ID]
 	for note := range x.journals[j.ID].notes {
 		if s := n.Step(string(note.Step)); note.Kind == rows.Call && !(s != nil && s.HasValue) {

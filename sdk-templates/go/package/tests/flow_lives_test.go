@@ -111,8 +111,10 @@ func TestWaitBesideACancelledStepIsCancelled(t *testing.T) {
 // hexNumbers writes numbers as no JSON would.
 type hexNumbers struct{}
 
-func (hexNumbers) Encode(n int64) ([]byte, error)    { return fmt.Appendf(nil, "%x", n), nil }
-func (hexNumbers) Decode(body []byte) (int64, error) { return strconv.ParseInt("0"+string(body), 16, 64) }
+func (hexNumbers) Encode(n int64) ([]byte, error) { return fmt.Appendf(nil, "%x", n), nil }
+func (hexNumbers) Decode(body []byte) (int64, error) {
+	return strconv.ParseInt("0"+string(body), 16, 64)
+}
 
 //
 func TestRestartUsesTheCodecOfItsHandle(t *testing.T) {
