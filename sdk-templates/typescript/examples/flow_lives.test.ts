@@ -38,13 +38,14 @@ async function startAgent(think: Sandbox['think']) {
 }
 
 test('an agent that is cancelled during a step closes its box once', async () => {
-  const thinking = Promise.withResolvers<void>();
+  const model = new EventTarget();
+  const thinking = once(model, 'thinking');
   const { agents, effects, id } = await startAgent(async (_, signal) => {
-    thinking.resolve();
+    model.dispatchEvent(new Event('thinking'));
     await once(signal, 'abort');
     throw signal.reason;
   });
-  await thinking.promise;
+  await thinking;
   await cancelAgent(agents, id);
   assert.equal((await agents.wait(id, 30_000)).state, 'cancelled');
   assert.deepEqual(effects, ['open', 'close']);
