@@ -12,7 +12,6 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -22,11 +21,6 @@ import (
 
 // Restart ends a reservation, and replaces the job's body and steps. It replies once that is durable.
 func (d *Domain) Restart(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRestartRequestView) {
-	if most := bounds.QueueBodyMax - len(r.Text()); len(req.Body) > most {
-		text := fmt.Sprintf("the body has %d bytes, and queue_body_max allows %d on this route", len(req.Body), most)
-		d.ReplyDispatchError(s, call, wire.CodeQueueBadRequest, text)
-		return
-	}
 	measureStorage(d, s.Family())
 	d.Execute(s, call, store.Removing, len(req.Route)+len(req.Body), func(f *family, now clock.Instant) {
 		f.Serve(now)

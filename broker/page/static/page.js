@@ -1639,7 +1639,7 @@ function randomHex(bytes) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0x35fa66b0e13305fcn;
+var specFingerprint = 0xdbd3900ed8668c8an;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

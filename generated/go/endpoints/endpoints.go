@@ -386,7 +386,7 @@ var All = []httpshape.Endpoint{
 	{Name: "queue.restart", Type: 267, Custom: true, Request: []httpshape.Member{
 		{Name: "route", Kind: "route", Path: "Route", Required: true, Max: 4096, Limit: "route_bytes_max", Scheme: "queue"},
 		{Name: "receipt", Kind: "receipt", Required: true},
-		{Name: "body", Kind: "bytes", Path: "Body", Required: true, Max: 65535, Limit: "record_value_max"},
+		{Name: "body", Kind: "bytes", Path: "Body", Required: true, Max: 65495, Limit: "queue_body_max"},
 		{Name: "generation", Kind: "long", Path: "Generation?", Max: 18446744073709551615},
 	}},
 	{Name: "queue.signal", Type: 261, Key: "key", Request: []httpshape.Member{

@@ -554,8 +554,7 @@ var Actions = []Action{
 	{TypeQueueRestart, []string{"queue.restart"}, []Need{
 		{"queue", AccessConsume, "the route", false, false, "", ""}}},
 	{TypeQueueStepResults, []string{"queue.step_results"}, []Need{
-		{"queue", AccessConsume, "the route", false, false, "", ""},
-		{"queue", AccessAwait, "the queue of a listed job", false, true, "", ""}}},
+		{"queue", AccessConsume, "the route", false, false, "", ""}}},
 	{TypeStreamBegin, []string{"stream.begin"}, []Need{
 		{"stream", AccessWrite, "the route", false, false, "", ""}}},
 	{TypeStreamAppend, []string{"stream.append"}, []Need{}},

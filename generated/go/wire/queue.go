@@ -13431,7 +13431,7 @@ type QueueRestartRequest struct {
 	MessageID uint64
 	// The reservation.
 	Token uint64
-	// The job's new body; at most record_value_max bytes.
+	// The job's new body; at most queue_body_max bytes.
 	Body []byte
 	// The generation that a listing of the steps has shown. With it, the request is safe to resend; on the wire only with
 	// HasGeneration.
@@ -13466,7 +13466,7 @@ func (m *QueueRestartRequest) write(w *codec.Writer) {
 	w.Route(&fieldQueueRestartRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U64(m.MessageID)
 	w.U64(m.Token)
-	w.Bytes(&fieldQueueRestartRequest_Body, m.Body, bounds.RecordValueMax)
+	w.Bytes(&fieldQueueRestartRequest_Body, m.Body, bounds.QueueBodyMax-len(m.Route))
 	w.Bool(m.HasGeneration)
 	if m.HasGeneration {
 		w.U64(m.Generation)
@@ -13508,7 +13508,7 @@ func (v *QueueRestartRequestView) read(r *codec.Reader) {
 	v.Route = r.Route(&fieldQueueRestartRequest_Route, bounds.RouteBytesMax)
 	v.MessageID = r.U64(&fieldQueueRestartRequest_MessageID)
 	v.Token = r.U64(&fieldQueueRestartRequest_Token)
-	v.Body = r.Bytes(&fieldQueueRestartRequest_Body, bounds.RecordValueMax)
+	v.Body = r.Bytes(&fieldQueueRestartRequest_Body, bounds.QueueBodyMax-len(v.Route))
 	if v.HasGeneration = r.Bool(&fieldQueueRestartRequest_Generation); v.HasGeneration {
 		v.Generation = r.U64(&fieldQueueRestartRequest_Generation)
 	}

@@ -1364,7 +1364,7 @@ var (
 	fieldQueueRestartRequest_Route      = codec.Field{Name: "queue.restart.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRestartRequest}
 	fieldQueueRestartRequest_MessageID  = codec.Field{Name: "queue.restart.message_id", Clause: rulesQueueRestartRequest}
 	fieldQueueRestartRequest_Token      = codec.Field{Name: "queue.restart.token", Clause: rulesQueueRestartRequest}
-	fieldQueueRestartRequest_Body       = codec.Field{Name: "queue.restart.body", Bound: "record_value_max", Clause: rulesQueueRestartRequest}
+	fieldQueueRestartRequest_Body       = codec.Field{Name: "queue.restart.body", Bound: "queue_body_max", Shared: "queue_body_max is 65495, shared with route", Clause: rulesQueueRestartRequest}
 	fieldQueueRestartRequest_Generation = codec.Field{Name: "queue.restart.generation", Clause: rulesQueueRestartRequest}
 )
 

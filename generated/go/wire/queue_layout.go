@@ -5139,7 +5139,8 @@ var layoutQueueRestartRequest = codec.Layout{
 			Field:    &fieldQueueRestartRequest_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "The job's new body.",
-			MaxBytes: bounds.RecordValueMax,
+			MaxBytes: bounds.QueueBodyMax,
+			Minus:    []int{0},
 		},
 		{
 			Name:     "generation",

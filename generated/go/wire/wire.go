@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0x35fa66b0e13305fc
+	SpecFingerprint uint64 = 0xdbd3900ed8668c8a
 	HelloVersion           = 1
 )
 

@@ -5623,7 +5623,7 @@ pub struct QueueRestartRequest {
     pub message_id: u64,
     /// The reservation.
     pub token: u64,
-    /// The job's new body; at most record_value_max bytes.
+    /// The job's new body; at most queue_body_max bytes.
     pub body: Vec<u8>,
     /// The generation that a listing of the steps has shown. With it, the request is safe to resend.
     pub generation: Option<u64>,
@@ -5635,7 +5635,7 @@ impl Record for QueueRestartRequest {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("message_id", "").u64(self.message_id);
         w.field("token", "").u64(self.token);
-        w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
+        w.field("body", "queue_body_max is 65495, shared with route").blob(&self.body, bounds::QUEUE_BODY_MAX.saturating_sub(self.route.len() as u64), false);
         w.flag(self.generation.is_some());
         if let Some(v) = &self.generation {
             w.field("generation", "").u64(*v);
@@ -5646,7 +5646,7 @@ impl Record for QueueRestartRequest {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let message_id = r.u64()?;
         let token = r.u64()?;
-        let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        let body = r.blob(bounds::QUEUE_BODY_MAX.saturating_sub(route.len() as u64), false)?;
         let generation = if r.flag()? { Some(r.u64()?) } else { None };
         Ok(Self { route, message_id, token, body, generation, _extensible: () })
     }

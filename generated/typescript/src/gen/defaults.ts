@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0x35fa66b0e13305fcn;
+export const specFingerprint = 0xdbd3900ed8668c8an;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -4964,7 +4964,7 @@ export interface QueueRestartRequest {
   readonly messageId: bigint;
   /** The reservation. */
   readonly token: bigint;
-  /** The job's new body; at most record_value_max bytes. */
+  /** The job's new body; at most queue_body_max bytes. */
   readonly body: Uint8Array;
   /** The generation that a listing of the steps has shown. With it, the request is safe to resend. */
   readonly generation?: bigint | undefined;
@@ -4974,7 +4974,7 @@ function writeQueueRestartRequest(w: Writer, v: QueueRestartRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('message_id').u64(v.messageId);
   w.field('token').u64(v.token);
-  w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
+  w.field('body', 'queue_body_max is 65495, shared with route').bytes(v.body, queueBodyMax - textBytes(v.route));
   if (w.flag(v.generation)) {
     w.field('generation').u64(v.generation);
   }
@@ -4984,7 +4984,7 @@ function readQueueRestartRequest(r: Reader): QueueRestartRequest {
   const $route = r.route(routeBytesMax);
   const $messageId = r.u64();
   const $token = r.u64();
-  const $body = r.bytes(recordValueMax);
+  const $body = r.bytes(queueBodyMax - textBytes($route));
   const $generation = r.bool() ? r.u64() : undefined;
   return { route: $route, messageId: $messageId, token: $token, body: $body, generation: $generation };
 }

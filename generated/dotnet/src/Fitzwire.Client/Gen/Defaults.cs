@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0x35fa66b0e13305fc;
+    public const ulong SpecFingerprint = 0xdbd3900ed8668c8a;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -6845,7 +6845,7 @@ internal sealed record QueueRestartRequest
     /// <summary>The reservation.</summary>
     public required ulong Token { get; init; }
 
-    /// <summary>The job's new body; at most record_value_max bytes.</summary>
+    /// <summary>The job's new body; at most queue_body_max bytes.</summary>
     public required byte[] Body { get; init; }
 
     /// <summary>The generation that a listing of the steps has shown. With it, the request is safe to resend.</summary>
@@ -6859,7 +6859,7 @@ internal static partial class Codecs
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("message_id", "").U64(v.MessageId);
         w.Field("token", "").U64(v.Token);
-        w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
+        w.Field("body", "queue_body_max is 65495, shared with route").Blob(v.Body, Bounds.QueueBodyMax - Texts.Bytes(v.Route));
         w.Flag(v.Generation is not null);
         if (v.Generation is { } _generation)
         {
@@ -6872,7 +6872,7 @@ internal static partial class Codecs
         string _route = r.Route(Bounds.RouteBytesMax);
         ulong _messageId = r.U64();
         ulong _token = r.U64();
-        byte[] _body = r.Blob(Bounds.RecordValueMax);
+        byte[] _body = r.Blob(Bounds.QueueBodyMax - Texts.Bytes(_route));
         ulong? _generation = r.Flag() ? r.U64() : null;
         return new() { Route = _route, MessageId = _messageId, Token = _token, Body = _body, Generation = _generation };
     }

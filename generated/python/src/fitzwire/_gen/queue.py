@@ -5516,7 +5516,7 @@ class QueueRestartRequest:
     token: int
     """The reservation."""
     body: bytes
-    """The job's new body; at most record_value_max bytes."""
+    """The job's new body; at most queue_body_max bytes."""
     generation: int | None = None
     """The generation that a listing of the steps has shown. With it, the request is safe to resend."""
 
@@ -5525,7 +5525,7 @@ def write_queue_restart_request(w: Writer, v: QueueRestartRequest) -> None:
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("message_id", "").u64(v.message_id)
     w.field("token", "").u64(v.token)
-    w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
+    w.field("body", "queue_body_max is 65495, shared with route").blob(v.body, QUEUE_BODY_MAX - len(v.route.encode()))
     w.flag(v.generation is not None)
     if v.generation is not None:
         w.field("generation", "").u64(v.generation)
@@ -5535,7 +5535,7 @@ def read_queue_restart_request(r: Reader) -> QueueRestartRequest:
     _route = r.route(ROUTE_BYTES_MAX)
     _message_id = r.u64()
     _token = r.u64()
-    _body = r.blob(RECORD_VALUE_MAX)
+    _body = r.blob(QUEUE_BODY_MAX - len(_route.encode()))
     _generation = r.u64() if r.flag() else None
     return QueueRestartRequest(route=_route, message_id=_message_id, token=_token, body=_body, generation=_generation)
 
