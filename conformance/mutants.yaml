@@ -6351,9 +6351,9 @@
   edits:
   - file: broker/queue/flows.go
     find: |-
-      int(f.Limits.QueueStepsMax)-planned) {
+      limit-planned) {
     put: |-
-      int(f.Limits.QueueStepsMax)-planned) && !fault("flow.unlimited-steps") {
+      limit-planned) && !fault("flow.unlimited-steps") {
 
 - id: flow.foreign-parent
   side: broker
