@@ -165,9 +165,9 @@ surfaces:
 # 5 MB, unless it is listed as large.
 objects:
   megabytes: 1760
-  # Each joins several domains or the whole broker, or holds the index of the queues.
+  # Each joins several domains or the whole broker, holds the index of the queues, or has four types of typed queue.
   large: [broker/commit, broker/store/storetest, broker/internal/program, broker/internal/standby,
-    broker/queue/internal/index, broker/queue/internal/state]
+    broker/queue/internal/index, broker/queue/internal/state, sdk-templates/go/examples/flow]
 
 # The unit tests that ./task test leaves to test:slow. Any other must cost less CPU time than compiling net/http.
 slow:
