@@ -161,7 +161,7 @@ inside:
   - clauses: ["PL-*"]
     reason: "typed handles only convert bodies, which scenarios see as bytes; the tests of each SDK read the shared payload vectors"
   - clauses: [Q-155, Q-157, Q-170, Q-171, Q-172, Q-173, Q-174, Q-175, Q-176, Q-177, Q-178, Q-179,
-              Q-230, Q-231, Q-232, Q-233, Q-234, Q-235, Q-253, Q-254, Q-255, Q-256, Q-257, Q-258, Q-259]
+              Q-230, Q-231, Q-232, Q-233, Q-234, Q-235, Q-253, Q-254, Q-255, Q-256, Q-257, Q-258, Q-259, Q-262]
     reason: "the scope of a flow runs a handler's own try, loops and races, which no command of a driver has; conformance/flows runs them in every SDK"
   - clauses: [Q-236]
     reason: "how this broker varies the listing after repeated divergences, which rejects nothing; a test in the broker follows six runs"

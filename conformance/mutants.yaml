@@ -6138,6 +6138,18 @@
     put: |-
       inScope && (!req.Shield || fault("flow.cancel-ignores-shield")) &&
 
+- id: flow.cancel-ends-shielded-wait
+  side: broker
+  breaks: [Q-261]
+  what: cancels a wait that has shield
+  killed_by: [FLOW-CANCEL]
+  edits:
+  - file: broker/queue/await.go
+    find: |-
+      if req.Shield {
+    put: |-
+      if req.Shield && !fault("flow.cancel-ends-shielded-wait") {
+
 - id: flow.cancel-with-force
   side: broker
   breaks: [Q-241]
@@ -6194,9 +6206,9 @@
   edits:
   - file: broker/queue/internal/flow/restart.go
     find: |-
-      case marks[s.Name] == rows.Untaken && !s.exact:
+      case marks[s.Name] == rows.Untaken && !(s.exact && slices.Contains(waits, endedWait.of(s.Name))):
     put: |-
-      case marks[s.Name] == rows.Untaken && !s.exact && !fault("flow.restart-loses-signals"):
+      case marks[s.Name] == rows.Untaken && !(s.exact && slices.Contains(waits, endedWait.of(s.Name))) && !fault("flow.restart-loses-signals"):
 
 - id: flow.clock-stands-still
   side: broker

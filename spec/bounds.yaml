@@ -1039,6 +1039,10 @@ bounds:
     {default: 1000, unit: "ms", scope: "a flow's wait", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "the run leaves its worker, and a later one replays its steps (Q-251)",
      because: "A replay matters only if the wait is short."}
+  queue_restart_memory_max:
+    {default: 128, unit: "keys, and as many waits", scope: "job", chosen_by: local, operator_may_change: true, reaction: none,
+     beyond: "a restart forgets the oldest keys of signals and names of ended waits, but none of the last generation (Q-247)",
+     because: "Each takes about 25 bytes of the index, and a restart writes them again."}
   queue_stay_steps_min:
     {default: 16, unit: "steps", scope: "job", chosen_by: local, operator_may_change: true, reaction: none,
      beyond: "a run that has replayed this many steps may stay in its worker through short waits (Q-251)",

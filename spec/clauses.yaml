@@ -246,7 +246,8 @@ clauses:
   Q-242: {proof: [{test: broker/queue TestChildrenCleanUpBeforeTheirParent}, {test: broker/queue TestGracefulCancelRecallsARunningFlow}]}
   Q-243: {proof: [{test: broker/queue TestGracefulCancelEndsTheNextCall}, {test: broker/queue TestChildrenCleanUpBeforeTheirParent}]}
   Q-244: {proof: [{test: broker/queue TestGracefulCancelEndsTheNextCall}, {test: broker/queue TestChildrenOfACleanUpContinue}]}
-  Q-245: {proof: [{test: broker/queue TestRestartReplacesBodyAndSteps}, {test: broker/queue TestRestartRejectsUnfinishedChildren}]}
+  Q-261: {proof: [{test: broker/queue TestShieldedWaitOutlastsACancel}, {test: broker/queue TestCancelSparesShieldedChildren}]}
+  Q-245: {proof: [{test: broker/queue TestRestartReplacesBodyAndSteps}, {test: broker/queue TestRestartRejectsUnfinishedChildren}, {test: broker/queue TestRestartDoesNotEscapeACancel}]}
   Q-246: {proof: [{test: broker/queue TestRestartRejectsAnOlderGeneration}]}
   Q-247: {proof: [{test: broker/queue TestUntakenSignalsOutlastARestart}, {test: broker/queue TestSuccessorInheritsUntakenSignals}]}
   Q-248: {proof: [{test: broker/queue TestExactSignalAnswersOneWait}]}
@@ -256,6 +257,7 @@ clauses:
   Q-252: {proof: [{test: broker/queue TestStepResultsListsSeveralSteps}]}
   Q-253: {proof: [{test: conformance/flows TestGracefulCancel}, {test: conformance/flows TestCleanUpSurvivesKills}]}
   Q-254: {proof: [{test: conformance/flows TestGracefulCancel}]}
+  Q-262: {proof: [{test: conformance/flows TestShieldedFlow}]}
   Q-255: {proof: [{test: conformance/flows TestRestart}]}
   Q-256: {proof: [{test: conformance/flows TestClock}]}
   Q-257: {proof: [{test: conformance/flows TestWorkerHandsOverAtSIGTERM}]}

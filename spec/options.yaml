@@ -148,7 +148,7 @@ types:
         type: bool
         doc: >-
           Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call. Give it
-          to every step of a clean-up or an undo.
+          to every step of an undo. For waits and children too, make the calls on the shielded flow.
 
   receive_options:
     doc: The options of receiving jobs without a consumer.

@@ -110,15 +110,19 @@ func (f *family) await(
 	changes := &settlements{}
 	if replacesAny(f.Flows.Node(j.ID).Step(name), anyOf) {
 		changes.steps = append(changes.steps, f.Flows.SetAny(&changes.batch, j, name, anyOf))
+		f.Flows.NoteAny(f.forMarks(&changes.batch), j, anyOf)
 	}
 	step := changes.expect(f, j, name, req)
 	f.Flows.Take(f.forMarks(&changes.batch), j, name)
 	if req.HasCall {
 		f.noteEntry(&changes.batch, j, name, rows.WaitCall, req.Call)
 	}
+	if req.Shield {
+		f.Flows.Shield(f.forMarks(&changes.batch), j, name)
+	}
 	now, reply := f.Clock.Now(), suspendedReply
 	var stay *stay
-	cancels := f.Flows.CancelPending(j) && !step.Settled()
+	cancels := f.Flows.CancelPending(j) && !step.Settled() && !f.Flows.Shielded(j.ID, name)
 	if cancels && f.Flows.CancelDue(j) {
 		changes.steps = append(changes.steps, f.Flows.CancelWait(&changes.batch, step))
 	}
@@ -132,6 +136,7 @@ func (f *family) await(
 		reply = domain.Encode(doneReply(false, rows.Value{Inline: []byte(step.Winner().Name)}))
 		changes.steps = append(changes.steps, f.Flows.Decide(&changes.batch, step))
 	case step.NeedsClosing(now):
+		f.Flows.NoteTimeout(f.forMarks(&changes.batch), step)
 		changes.steps = append(changes.steps, f.Flows.Close(&changes.batch, step))
 		reply = domain.Encode(doneReply(timedOut, rows.Value{}))
 	default:

@@ -5,6 +5,7 @@ import (
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/flow"
+	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -13,6 +14,9 @@ import (
 // and once those have ended, ends the job's wait or recalls its run. So a restart or failover continues it.
 
 const textCancelled = "the job has a graceful cancel"
+
+// cleanedUp is the ending of a job whose handler has had its turn to clean up.
+var cleanedUp = ending{state: wire.QueueJobStateCancelled, byHolder: true, cause: rows.CleanedUp}
 
 // removeGracefully executes a REMOVE with graceful.
 func (d *Domain) removeGracefully(s peer.Session, call peer.Call, r pattern.Route, req *wire.QueueRemoveRequestView) {
@@ -92,9 +96,9 @@ func (c *chores) requestCancel(f *family, j *backlog.Job) {
 func (c *chores) advanceCancel(f *family, n *flow.Node, limit int) (changed int) {
 	j, unfinished := n.Job, false
 	c.steps = append(c.steps, f.Flows.AllowFailures(&c.batch, n)...)
-	for _, child := range n.LiveChildren {
+	for _, child := range f.Flows.ChildrenToCancel(n) {
 		switch {
-		case child.Erased() || child.CancelRequested():
+		case child.Erased() || child.CancelRequested(): // the request of a sibling has reached it
 		case changed == limit || isChanging(child):
 			unfinished = true
 		default:
@@ -103,7 +107,7 @@ func (c *chores) advanceCancel(f *family, n *flow.Node, limit int) (changed int)
 		}
 	}
 	switch step := n.Step(j.Awaits()); {
-	case unfinished:
+	case unfinished, f.Flows.WaitsShielded(j): // the latter must be looked at again, so that its step can wake it
 		c.requested = append(c.requested, j)
 	case !f.Flows.CancelDue(j):
 	case j.State() == backlog.Reserved && !j.Run().Recalled:

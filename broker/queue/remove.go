@@ -93,7 +93,7 @@ type removal struct {
 // remove adds the removal of a job to a batch, with its record if one is kept.
 func (f *family) remove(batch *store.Batch, j *backlog.Job, e ending) removal {
 	if e.state == wire.QueueJobStateCompleted && j.CancelRequested() && !f.Flows.CancelPending(j) {
-		e = ending{state: wire.QueueJobStateCancelled, byHolder: true, cause: rows.CleanedUp}
+		e = cleanedUp
 		f.Flows.DetachChildren(batch, j)
 	}
 	x := removal{job: j, completed: e.state == wire.QueueJobStateCompleted}

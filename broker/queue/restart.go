@@ -65,6 +65,10 @@ func (c *settlements) restart(f *family, j *backlog.Job, body []byte) (release f
 		c.fail(f, f.attempts.decide(j, outcome.Event{Kind: outcome.Snoozed}))
 		return release, nil
 	}
+	if f.Flows.CancelEndsRestart(j) {
+		c.removed = append(c.removed, f.remove(&c.batch, j, cleanedUp))
+		return release, nil
+	}
 	headers, attachment, err := f.readEnvelope(j)
 	if err != nil {
 		return release, corruptFlow(j)
@@ -136,7 +140,7 @@ type carryover struct {
 
 // readCarryover returns what a job leaves to its next generation. It also holds some other files.
 func (f *family) readCarryover(j *backlog.Job, files ...store.File) (l carryover, _ *domain.Rejection) {
-	l.Carryover = f.Flows.Carryover(j.ID)
+	l.Carryover = f.Flows.Carryover(j.ID, int(f.Limits.QueueRestartMemoryMax))
 	for i := range l.Signals {
 		signal := &l.Signals[i]
 		if signal.Unread {

@@ -78,8 +78,28 @@ func TestRestartKeepsTheCancelRequest(t *testing.T) {
 	_, s, d := startJournal(t, nil)
 	s.call(d, "charge", "")
 	s.cancelGracefully(d.MessageID)
-	equal(t, s.actOnCancel(d, "charge"), 0)
 	equal(t, s.tryCall(s.runAs(d, "next"), "charge", following("")), wire.CodeQueueJobCancelled)
+}
+
+//
+func TestRestartDoesNotEscapeACancel(t *testing.T) {
+	for _, gotCancel := range []bool{true, false} {
+		w, s, d := startJournal(t, nil)
+		s.keepRecords()
+		s.callShielded(d, "charge")
+		s.cancelGracefully(d.MessageID)
+		if gotCancel {
+			equal(t, s.actOnCancel(d, "notify"), 0)
+		} else {
+			equal(t, s.beginAgain(d, "next", 1).Result(nil), 0)
+			s = s.restart().w.journaler()
+			d = s.nextInScope()
+			s.callShielded(d, "charge")
+		}
+		equal(t, s.beginAgain(d, "never", 0).Result(nil), 0)
+		w.statesFrom(d.MessageID, "cancelled")
+		s.restart().hasNoSteps()
+	}
 }
 
 //
@@ -126,7 +146,7 @@ func TestUntakenSignalsOutlastARestart(t *testing.T) {
 	equal(t, unsynced.Result(nil)+restart.Result(nil), 0)
 
 	s = s.restart().w.journaler()
-	s.hasSteps(id, "paid:done stop:done paid#2:done")
+	s.hasSteps(id, "paid:done approval:done stop:done paid#2:done")
 	s.signal(id, "paid", "again", "k1", "paid true")
 	s.signal(id, "paid", "again", "k2", "paid true")
 	d = s.nextInScope()
@@ -135,9 +155,57 @@ func TestUntakenSignalsOutlastARestart(t *testing.T) {
 	s.journal(d)
 	s.await(d, "paid", untimed, "done three")
 	s.await(d, "stop", untimed, "done now")
-	s.signal(id, "paid", "much later", "k1", "paid#2 false")
+	s.await(d, "approval", untimed, "done yes")
 	s.settle(outcome(d, complete, ""))
 	s.hasNoSteps()
+}
+
+//
+func TestKeysOfSignalsOutlastSeveralRestarts(t *testing.T) {
+	_, s, d := startJournal(t, func(l *bounds.Limits) { l.QueueRestartMemoryMax = 3 })
+	id := d.MessageID
+	for _, key := range []string{"k1", "k2", "k3", "k4"} {
+		s.signal(id, "paid", "once", key, "paid false")
+		s.await(d, "paid", untimed, "done once")
+		d = s.runAs(s.runAs(d, "idle"), "next")
+	}
+	s = s.restart()
+	s.signal(id, "paid", "again", "k2", "paid true")
+	s.signal(id, "paid", "again", "k4", "paid true")
+	s.signal(id, "paid", "forgotten", "k1", "paid false")
+}
+
+//
+func TestLateAnswerIsRejectedAfterFirstAndAfterARestart(t *testing.T) {
+	w, s, d := startJournal(t, nil)
+	id := d.MessageID
+	answers := func(name string, want wire.Code) {
+		t.Helper()
+		_, code := s.answer(id, name, "")
+		equal(t, code, want)
+	}
+	s.await(d, "approval-1", 0, "timed_out")
+	s.first(d, "first:no", "suspended", "no", "yes")
+	w.Advance(time.Hour + timerSlack)
+	answers("yes", wire.CodeQueueWaitEnded)
+	d = s.nextInScope()
+	s.first(d, "first:no", "timed_out", "no", "yes")
+	answers("yes", wire.CodeQueueWaitEnded)
+	s.first(d, "first:later", "suspended", "later", "yes")
+	answers("yes", 0)
+	d = s.nextInScope()
+	s.first(d, "first:later", "done yes", "later", "yes")
+	s.await(d, "yes", untimed, "done yes")
+	answers("later", 0) // the flow may still wait for it
+
+	d = s.runAs(s.runAs(d, "idle"), "next")
+	s.hasSteps(id, "")
+	for _, name := range []string{"approval-1", "yes", "no", "later"} {
+		answers(name, wire.CodeQueueWaitEnded)
+	}
+	answers("approval-2", 0)
+	s.await(d, "approval-1", time.Hour, "suspended")
+	answers("approval-1", 0)
 }
 
 //

@@ -40,8 +40,8 @@ func (d *Domain) Signal(s peer.Session, call peer.Call, r pattern.Route, req wir
 			f.whenDurable(s, call, step == nil || step.Writing(), func(call peer.Call) { s.Reply(call, reply) })
 			return
 		}
-		if ended := whyWaitEnded(step, now); req.Exact && ended != "" {
-			f.whenDurable(s, call, step.Writing(), func(call peer.Call) {
+		if ended := f.whyTooLate(j, next, req.Exact, now); ended != "" {
+			f.whenDurable(s, call, step == nil || step.Writing(), func(call peer.Call) {
 				f.ReplyError(s, call, wire.CodeQueueWaitEnded, fmt.Sprintf("the wait %q %s", name, ended))
 			})
 			return
@@ -70,9 +70,15 @@ func (f *family) storeSignal(j *backlog.Job, name string, signal flow.Signal) (c
 	return c
 }
 
-// whyWaitEnded returns why a signal comes too late for a step, which may be nil, or else the empty string.
-func whyWaitEnded(step *flow.Step, now clock.Instant) string {
-	if step == nil {
+// whyTooLate returns why a signal comes too late for a job's step, or else the empty string.
+func (f *family) whyTooLate(j *backlog.Job, name string, exact bool, now clock.Instant) string {
+	step := f.Flows.Node(j.ID).Step(name)
+	switch {
+	case !exact:
+		return ""
+	case step == nil && f.Flows.WaitHasEnded(j.ID, name, now):
+		return "has timed out, or has ended before the flow restarted"
+	case step == nil:
 		return ""
 	}
 	switch _, timedOut := step.State(now); {

@@ -172,6 +172,9 @@ func (f *family) readBeforeFunction(
 	if req.HasCall {
 		f.noteEntry(&batch, j, name, rows.Call, req.Call)
 	}
+	if req.Shield && inScope {
+		f.Flows.Shield(f.forMarks(&batch), j, name)
+	}
 	f.submitNotes(batch)
 	if cancels {
 		return reject(wire.CodeQueueJobCancelled, textCancelled)

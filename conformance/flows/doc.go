@@ -19,7 +19,8 @@
 // # Ops
 //
 // An op is an object with the member "op", and those of the type Op in program_test.go. Values are strings, and absent
-// members are zero. An error that an op does not catch ends the ops around it, and then the handler.
+// members are zero. An error that an op does not catch ends the ops around it, and then the handler. A step, send,
+// sleep, wait or first with "via_shielded" makes its call on the flow that shielded returns.
 //
 //	flow     Opens the scope, and runs "body" in it.
 //	step     Its function runs "body", and asks {"flow": BODY, "step": NAME, "trace": TRACE}. It returns the answer's

@@ -15,6 +15,7 @@ type Op struct {
 	Block         bool     `json:"block,omitempty"`
 	Added         bool     `json:"added,omitempty"`
 	Shield        bool     `json:"shield,omitempty"`
+	ViaShielded   bool     `json:"via_shielded,omitempty"`
 	UntilMs       int64    `json:"until_ms,omitempty"`
 	Children      []string `json:"children,omitempty"`
 	Attempts      int      `json:"attempts,omitempty"`
@@ -101,6 +102,11 @@ func restart(body string) Op { return Op{Op: "restart", Name: body} }
 
 func (o Op) shielded() Op {
 	o.Shield = true
+	return o
+}
+
+func (o Op) viaShielded() Op {
+	o.ViaShielded = true
 	return o
 }
 

@@ -2159,6 +2159,8 @@ layouts["queue.await_step.request"] = {
     doc = "When the step times out, on the job's clock, instead of a timeout. A time in the past means now."},
   {name = "stay", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
     doc = "For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait."},
+  {name = "shield", kind = "bool", presence = "tail_flag",
+    doc = "A graceful cancel does not end this wait."},
 }
 layouts["queue.await_step.reply"] = {
   {name = "state", kind = "number", size = 1, names = "queue.await_state", closed = true,
@@ -2188,7 +2190,7 @@ layouts["queue.steps.request"] = {
   {name = "call", kind = "struct", of = "queue.step_call", presence = "tail_flag",
     doc = "For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin."},
   {name = "shield", kind = "bool", presence = "tail_flag",
-    doc = "With name and scope_token. The step's function begins even if a graceful cancel was requested."},
+    doc = "With name and scope_token. The step's function begins even if a graceful cancel was requested, and that cancel spares the step's children."},
   {name = "stopping", kind = "bool", presence = "tail_flag",
     doc = "For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over."},
 }

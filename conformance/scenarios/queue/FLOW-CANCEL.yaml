@@ -4,8 +4,8 @@ title: a graceful cancel ends a child's step and then its parent's wait, and bot
 subject: broker
 transports: [tcp]
 time: virtual
-proves: [Q-241, Q-242, Q-243, Q-244]
-refuses: [Q-241, Q-242, Q-243]
+proves: [Q-241, Q-242, Q-243, Q-244, Q-261]
+refuses: [Q-241, Q-242, Q-243, Q-261]
 codes: [QUEUE_BAD_REQUEST, QUEUE_FULL, QUEUE_JOB_CANCELLED]
 vars:
   R: "queue://$REALM/a/orders"
@@ -34,6 +34,7 @@ steps:
   - {do: queue.await_step, on: p, args: {route: $R, message_id: $a, token: $m.token, name: pack}, ok: {state: suspended}}
   - {do: queue.steps, on: p, args: {route: $C, message_id: $c, name: open, scope_token: $k.token}, ok: {steps: [{value: box}]}}
   - {do: queue.steps, on: p, args: {route: $C, message_id: $c, name: save, scope_token: $k.token, shield: true}, ok: {steps: []}}
+  - {do: queue.await_step, on: p, args: {route: $C, message_id: $c, token: $k.token, name: grace, timeout: 0, shield: true}, ok: {state: timed_out}}
   - {do: queue.steps, on: p, args: {route: $C, message_id: $c, name: fill, scope_token: $k.token}, err: QUEUE_JOB_CANCELLED}
   - {do: queue.fail_step, on: p, args: {route: $C, message_id: $c, token: $k.token, name: fill, failure: $stop, cancelled: true}, ok: {stored: true}}
   - {do: queue.steps, on: p, args: {route: $C, message_id: $c, name: close, scope_token: $k.token}, ok: {steps: []}}

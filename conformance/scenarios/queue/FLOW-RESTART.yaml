@@ -41,5 +41,5 @@ steps:
   - {do: queue.set_step, on: p, args: {route: $R, message_id: $a, name: charge, value: paid, generation: 1}, err: QUEUE_MESSAGE_NOT_FOUND}
   - {do: queue.steps, on: p, args: {route: $R, message_id: $a, scope_token: $m.token}, err: QUEUE_INFLIGHT_EXPIRED}
   - {do: queue.get, on: p, args: {route: $R, message_id: $a}, ok: {record: {state: running, restarts: 1}}}
-  - {do: queue.steps, on: p, args: {route: $R, message_id: $a, scope_token: $n.token}, ok: {generation: 2, steps: [{name: stop, value: now}]}}
+  - {do: queue.steps, on: p, args: {route: $R, message_id: $a, scope_token: $n.token}, ok: {generation: 2, steps: [{name: stop, value: now}, {name: approval, value: ann}]}}
   - {do: queue.steps, on: p, args: {route: $R, message_id: $a, name: charge, scope_token: $n.token}, ok: {steps: [], clock: 1896134400100}}

@@ -643,6 +643,9 @@ const (
 	// QueueStayMs: ms, per a flow's wait. An operator may change it. Beyond it: the run leaves its worker, and a later one
 	// replays its steps.
 	QueueStayMs = 1000
+	// QueueRestartMemoryMax: keys, and as many waits, per job. An operator may change it. Beyond it: a restart forgets the
+	// oldest keys of signals and names of ended waits, but none of the last generation.
+	QueueRestartMemoryMax = 128
 	// QueueStayStepsMin: steps, per job. An operator may change it. Beyond it: a run that has replayed this many steps may
 	// stay in its worker through short waits.
 	QueueStayStepsMin = 16
@@ -1398,6 +1401,7 @@ var All = []Bound{
 	{Name: "queue_steps_max", Default: QueueStepsMax, Least: 1, Unit: "steps", Scope: "job", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006", Because: "A job's steps are in memory until it ends, and its handler reads them again after each suspension."},
 	{Name: "queue_flow_wait_ms_max", Default: QueueFlowWaitMsMax, Unit: "ms", Scope: "a flow's wait", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "It is a hundred years, which a timer can still count."},
 	{Name: "queue_stay_ms", Default: QueueStayMs, Least: 1, Unit: "ms", Scope: "a flow's wait", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "the run leaves its worker, and a later one replays its steps (Q-251)", Because: "A replay matters only if the wait is short."},
+	{Name: "queue_restart_memory_max", Default: QueueRestartMemoryMax, Least: 1, Unit: "keys, and as many waits", Scope: "job", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "a restart forgets the oldest keys of signals and names of ended waits, but none of the last generation (Q-247)", Because: "Each takes about 25 bytes of the index, and a restart writes them again."},
 	{Name: "queue_stay_steps_min", Default: QueueStayStepsMin, Least: 1, Unit: "steps", Scope: "job", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "a run that has replayed this many steps may stay in its worker through short waits (Q-251)", Because: "A shorter replay is cheap, and shows early whether a handler can be replayed."},
 	{Name: "queue_step_name_bytes_max", Default: QueueStepNameBytesMax, Unit: "bytes", Scope: "name of a step", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
 	{Name: "queue_any_steps_max", Default: QueueAnyStepsMax, Unit: "names", Scope: "wait for one of several steps", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "The names are in memory until one of those steps is done."},

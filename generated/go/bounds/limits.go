@@ -141,6 +141,7 @@ type Limits struct {
 	QueueRecordsMax                    int64 // records of finished jobs
 	QueueStepsMax                      int64 // steps
 	QueueStayMs                        int64 // ms
+	QueueRestartMemoryMax              int64 // keys, and as many waits
 	QueueStayStepsMin                  int64 // steps
 	QueuePausedGroupsMax               int64 // paused groups
 	QueueRatedGroupsMax                int64 // groups with a delivery in their rate's period
@@ -366,6 +367,7 @@ func Default() Limits {
 		QueueRecordsMax:                    QueueRecordsMax,
 		QueueStepsMax:                      QueueStepsMax,
 		QueueStayMs:                        QueueStayMs,
+		QueueRestartMemoryMax:              QueueRestartMemoryMax,
 		QueueStayStepsMin:                  QueueStayStepsMin,
 		QueuePausedGroupsMax:               QueuePausedGroupsMax,
 		QueueRatedGroupsMax:                QueueRatedGroupsMax,
@@ -756,6 +758,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueStepsMax
 	case "queue_stay_ms":
 		return &l.QueueStayMs
+	case "queue_restart_memory_max":
+		return &l.QueueRestartMemoryMax
 	case "queue_stay_steps_min":
 		return &l.QueueStayStepsMin
 	case "queue_paused_groups_max":

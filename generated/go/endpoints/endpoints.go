@@ -294,6 +294,7 @@ var All = []httpshape.Endpoint{
 		}},
 		{Name: "reset_attempts", Kind: "bool", Path: "ResetAttempts?"},
 		{Name: "until", Kind: "time", Path: "Until?", Max: 18446744073709551615},
+		{Name: "shield", Kind: "bool", Path: "Shield?"},
 		{Name: "as_files", Kind: "bool", AsFiles: true},
 	}, Reply: []httpshape.Member{
 		{Name: "state", Kind: "enum", Path: "State", Required: true, Members: []httpshape.Member{

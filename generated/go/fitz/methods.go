@@ -2752,6 +2752,9 @@ type QueueAwaitStepOptions struct {
 	// (queue_flow_wait_ms_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
 	// capability flow_journal.
 	Stay time.Duration
+	// A graceful cancel does not end this wait. The default is false. Setting it fails with conn.unsupported if the
+	// broker lacks the capability flow_journal.
+	Shield bool
 }
 
 // AwaitStep returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and
@@ -2794,6 +2797,9 @@ func (c *QueueClient) AwaitStep(ctx context.Context, route string, messageID uin
 	if o.Stay != 0 {
 		request.Stay, request.HasStay = encodeDuration[uint64](&e, "stay", o.Stay, 1), true
 	}
+	if o.Shield {
+		request.Shield, request.HasShield = o.Shield, true
+	}
 	var r wire.QueueAwaitStepReply
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
@@ -2822,8 +2828,9 @@ type QueueStepsOptions struct {
 	// For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin.
 	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
 	Call *QueueStepCall
-	// With name and scope_token. The step's function begins even if a graceful cancel was requested. The default is
-	// false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+	// With name and scope_token. The step's function begins even if a graceful cancel was requested, and that cancel
+	// spares the step's children. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+	// capability flow_journal.
 	Shield bool
 	// For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over.
 	// The default is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.

@@ -846,6 +846,9 @@ var QueueAwaitStepOperation = Operation{
 		if m.(*wire.QueueAwaitStepRequest).HasStay {
 			needs |= wire.CapFlowJournal
 		}
+		if m.(*wire.QueueAwaitStepRequest).HasShield {
+			needs |= wire.CapFlowJournal
+		}
 		return needs
 	},
 	Type: wire.TypeQueueAwaitStep,

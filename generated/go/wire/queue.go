@@ -11335,12 +11335,15 @@ type QueueAwaitStepRequest struct {
 	// milliseconds, at most queue_flow_wait_ms_max, on the wire only with HasStay.
 	Stay    uint64
 	HasStay bool
+	// A graceful cancel does not end this wait; on the wire only with HasShield.
+	Shield    bool
+	HasShield bool
 }
 
 // Sizes of a QueueAwaitStepRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueAwaitStepRequestMinSize = 25
-	QueueAwaitStepRequestMaxSize = 40425
+	QueueAwaitStepRequestMaxSize = 40427
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -11370,36 +11373,42 @@ func (m *QueueAwaitStepRequest) write(w *codec.Writer) {
 		w.U64(m.Timeout)
 		w.Range(&fieldQueueAwaitStepRequest_Timeout, m.Timeout, 0, bounds.QueueFlowWaitMsMax)
 	}
-	if m.HasAny || m.HasResetAttempts || m.HasCall || m.HasUntil || m.HasStay {
+	if m.HasAny || m.HasResetAttempts || m.HasCall || m.HasUntil || m.HasStay || m.HasShield {
 		w.Bool(m.HasAny)
 	}
 	if m.HasAny {
 		writeStringList(w, &fieldQueueAwaitStepRequest_Any, codec.ListShape{Most: bounds.QueueAnyStepsMax, MostBytes: bounds.QueueAnyBytesMax, MostElement: bounds.QueueAnyBytesMax}, m.Any)
 	}
-	if m.HasResetAttempts || m.HasCall || m.HasUntil || m.HasStay {
+	if m.HasResetAttempts || m.HasCall || m.HasUntil || m.HasStay || m.HasShield {
 		w.Bool(m.HasResetAttempts)
 	}
 	if m.HasResetAttempts {
 		w.Bool(m.ResetAttempts)
 	}
-	if m.HasCall || m.HasUntil || m.HasStay {
+	if m.HasCall || m.HasUntil || m.HasStay || m.HasShield {
 		w.Bool(m.HasCall)
 	}
 	if m.HasCall {
 		m.Call.write(w)
 	}
-	if m.HasUntil || m.HasStay {
+	if m.HasUntil || m.HasStay || m.HasShield {
 		w.Bool(m.HasUntil)
 	}
 	if m.HasUntil {
 		w.U64(m.Until)
 	}
-	if m.HasStay {
+	if m.HasStay || m.HasShield {
 		w.Bool(m.HasStay)
 	}
 	if m.HasStay {
 		w.U64(m.Stay)
 		w.Range(&fieldQueueAwaitStepRequest_Stay, m.Stay, 0, bounds.QueueFlowWaitMsMax)
+	}
+	if m.HasShield {
+		w.Bool(m.HasShield)
+	}
+	if m.HasShield {
+		w.Bool(m.Shield)
 	}
 }
 
@@ -11422,6 +11431,8 @@ type QueueAwaitStepRequestView struct {
 	HasUntil         bool
 	Stay             uint64
 	HasStay          bool
+	Shield           bool
+	HasShield        bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -11452,6 +11463,8 @@ func (v *QueueAwaitStepRequestView) Owned() QueueAwaitStepRequest {
 		HasUntil:         v.HasUntil,
 		Stay:             v.Stay,
 		HasStay:          v.HasStay,
+		Shield:           v.Shield,
+		HasShield:        v.HasShield,
 	}
 }
 
@@ -11494,6 +11507,12 @@ func (v *QueueAwaitStepRequestView) read(r *codec.Reader) {
 	if v.HasStay {
 		v.Stay = r.U64(&fieldQueueAwaitStepRequest_Stay)
 		r.Range(&fieldQueueAwaitStepRequest_Stay, v.Stay, 0, bounds.QueueFlowWaitMsMax)
+	}
+	if r.More() {
+		v.HasShield = r.Bool(&fieldQueueAwaitStepRequest_Shield)
+	}
+	if v.HasShield {
+		v.Shield = r.Bool(&fieldQueueAwaitStepRequest_Shield)
 	}
 }
 
@@ -11635,8 +11654,8 @@ type QueueStepsRequest struct {
 	// the wire only with HasCall.
 	Call    QueueStepCall
 	HasCall bool
-	// With name and scope_token. The step's function begins even if a graceful cancel was requested; on the wire only with
-	// HasShield.
+	// With name and scope_token. The step's function begins even if a graceful cancel was requested, and that cancel spares
+	// the step's children; on the wire only with HasShield.
 	Shield    bool
 	HasShield bool
 	// For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over; on the

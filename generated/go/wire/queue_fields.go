@@ -1129,6 +1129,7 @@ var (
 	fieldQueueAwaitStepRequest_Call          = codec.Field{Name: "queue.await_step.call", Clause: rulesQueueAwaitStepRequest}
 	fieldQueueAwaitStepRequest_Until         = codec.Field{Name: "queue.await_step.until", Clause: rulesQueueAwaitStepRequest}
 	fieldQueueAwaitStepRequest_Stay          = codec.Field{Name: "queue.await_step.stay", Bound: "queue_flow_wait_ms_max", Clause: rulesQueueAwaitStepRequest}
+	fieldQueueAwaitStepRequest_Shield        = codec.Field{Name: "queue.await_step.shield", Clause: rulesQueueAwaitStepRequest}
 )
 
 const rulesQueueAwaitStepReply = "Q-132, Q-133, Q-137, Q-139, Q-162, Q-163, Q-243, Q-249, Q-251"

@@ -4361,6 +4361,13 @@ var layoutQueueAwaitStepRequest = codec.Layout{
 			Most:     bounds.QueueFlowWaitMsMax,
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "shield",
+			Field:    &fieldQueueAwaitStepRequest_Shield,
+			Type:     codec.TypeBool,
+			Doc:      "A graceful cancel does not end this wait.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -4477,7 +4484,7 @@ var layoutQueueStepsRequest = codec.Layout{
 			Name:     "shield",
 			Field:    &fieldQueueStepsRequest_Shield,
 			Type:     codec.TypeBool,
-			Doc:      "With name and scope_token. The step's function begins even if a graceful cancel was requested.",
+			Doc:      "With name and scope_token. The step's function begins even if a graceful cancel was requested, and that cancel spares the step's children.",
 			Presence: codec.TailFlagged,
 		},
 		{

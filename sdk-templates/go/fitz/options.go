@@ -206,7 +206,7 @@ type StepOptions struct {
 	// ask the flow whether it is patched instead. The default is false.
 	Added bool
 	// Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call. Give it
-	// to every step of a clean-up or an undo. The default is false.
+	// to every step of an undo. For waits and children too, make the calls on the shielded flow. The default is false.
 	Shield bool
 }
 

@@ -25,6 +25,40 @@ func (x *Index) CancelPending(j *backlog.Job) bool {
 	return j.CancelRequested() && !j.Erased() && !slices.ContainsFunc(x.nodes[j.ID].Steps(), func(s *Step) bool { return s.Cancelled })
 }
 
+// CancelEndsRestart reports whether a job must end instead of restarting: its handler has got the cancel, or a whole
+// generation has made no call that could get it.
+func (x *Index) CancelEndsRestart(j *backlog.Job) bool {
+	return j.CancelRequested() && (!x.CancelPending(j) || x.remembers(j.ID, earlierCancel.of()))
+}
+
+// Shield makes a graceful cancel spare a step's wait and its children.
+func (x *Index) Shield(batch *store.Batch, j *backlog.Job, step string) {
+	x.remind(batch, j, shieldedStep.of(step))
+}
+
+// Shielded reports whether Shield was called for a job's step.
+func (x *Index) Shielded(id uint64, step string) bool { return x.remembers(id, shieldedStep.of(step)) }
+
+// WaitsShielded reports whether a job is suspended at a shielded step.
+func (x *Index) WaitsShielded(j *backlog.Job) bool {
+	return j.State() == backlog.Suspended && x.Shielded(j.ID, j.Awaits())
+}
+
+// ChildrenToCancel returns the children that have yet to get a job's request, in the order of LiveChildren.
+func (x *Index) ChildrenToCancel(n *Node) (children []*backlog.Job) {
+	var last *Step
+	var shielded bool
+	for s, child := range n.LiveChildren {
+		if s != last {
+			last, shielded = s, x.Shielded(n.ID, s.Name)
+		}
+		if !shielded && !child.Erased() && !child.CancelRequested() {
+			children = append(children, child)
+		}
+	}
+	return children
+}
+
 // CancelDue reports whether such a cancel no longer waits for children. A child that has had its run, and
 // has become a dead letter without getting its cancel, has no clean-up to finish.
 func (x *Index) CancelDue(j *backlog.Job) bool {
@@ -54,10 +88,10 @@ func (n *Node) LiveChildren(yield func(*Step, *backlog.Job) bool) {
 	}
 }
 
-// AllowFailures keeps the job's present children from breaking their steps, and returns the steps that it has written.
+// AllowFailures keeps the children that get the job's request from breaking their steps. It returns those steps.
 func (x *Index) AllowFailures(batch *store.Batch, n *Node) (written []*Step) {
 	for _, s := range n.steps {
-		if s.Children && !s.AllowFailure && !s.Settled() {
+		if s.Children && !s.AllowFailure && !s.Settled() && !x.Shielded(n.ID, s.Name) {
 			row := s.row()
 			row.AllowFailure = true
 			written = append(written, x.write(batch, &row))

@@ -28,7 +28,7 @@ func (x *Index) choreOf(n *Node) (Chore, *Step) {
 		return DeleteStep, n.newestStep()
 	case j == nil && n.hasOutcome && len(n.namedBy) == 0:
 		return DeleteOutcome, nil
-	case j != nil && j.State() != backlog.Dead && x.CancelPending(j):
+	case j != nil && j.State() != backlog.Dead && x.CancelPending(j) && (!x.WaitsShielded(j) || len(x.ChildrenToCancel(n)) > 0):
 		return Cancel, nil
 	case n.awaits() == "" || j.Erased():
 		return None, nil

@@ -177,6 +177,9 @@ func (x *Index) LoadPage(row rows.JournalPage) {
 	row.Notes = bytes.Clone(row.Notes)
 	x.putPage(&row, true)
 	x.journals[row.ID].counted = false
+	if n := x.nodes[row.ID]; n != nil && n.Job != nil && n.Job.CancelRequested() {
+		x.review(n) // the page may shield its wait
+	}
 }
 
 func (x *Index) putPage(row *rows.JournalPage, stored bool) {

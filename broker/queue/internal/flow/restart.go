@@ -1,8 +1,6 @@
 package flow
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,14 +11,11 @@ import (
 )
 
 // This file has what outlasts a flow's steps when it restarts, or when a successor takes its place.
-//
-// What the next generation must know of deleted steps is a reminder: a mark in the journal whose name is a digest, and
-// so that of no step. The next restart deletes it with the journal.
 
 // Carryover is what a flow leaves to its next generation.
 type Carryover struct {
 	Signals   []LeftSignal // untaken, oldest first
-	reminders []string
+	reminders []reminder
 }
 
 // LeftSignal is an untaken signal with its present step.
@@ -31,32 +26,33 @@ type LeftSignal struct {
 	Unread bool
 }
 
-func reminder(parts ...string) string {
-	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
-	return "\x00" + hex.EncodeToString(sum[:10])
-}
-
-func keyReminder(name, key string) string { return reminder("key", name, key) }
-func sendReminder(step string) string     { return reminder("send", step) }
-
-// Carryover returns a job's untaken signals, and the keys of the others.
-func (x *Index) Carryover(id uint64) (l Carryover) {
-	marks := x.Marks(id)
-	if marks == nil {
+// Carryover returns a job's untaken signals, the keys of the others, and the names for which it has waited. Of the keys
+// and names that it has inherited, it adds the newest up to limit.
+func (x *Index) Carryover(id uint64, limit int) (l Carryover) {
+	if x.journals[id] == nil {
 		return l
 	}
-	for _, s := range x.nodes[id].Steps() {
-		switch key := s.Links().Key; {
-		case !s.signal:
-		case marks[s.Name] == rows.Untaken && !s.exact:
-			value, unsynced := x.unsyncedSignals[s]
-			l.Signals = append(l.Signals, LeftSignal{Signal{Value: value, Key: key}, s, !unsynced})
-		case key != "" && s.exact:
-			l.reminders = append(l.reminders, keyReminder(s.Name, key))
-		case key != "":
-			l.reminders = append(l.reminders, keyReminder(signalName(s.Name), key))
+	marks, steps := x.Marks(id), x.nodes[id].Steps()
+	var keys []reminder
+	waits := x.reminders(id, listedInAny, endedWait)
+	for _, s := range steps {
+		if !s.HasJobs() && (s.DeadlineMs != 0 || s.signal && marks[s.Name] == rows.Taken) {
+			waits = append(waits, endedWait.of(s.Name))
 		}
 	}
+	for _, s := range steps {
+		switch key := s.Links().Key; {
+		case !s.signal:
+		case marks[s.Name] == rows.Untaken && !(s.exact && slices.Contains(waits, endedWait.of(s.Name))):
+			value, unsynced := x.unsyncedSignals[s]
+			l.Signals = append(l.Signals, LeftSignal{Signal{Value: value, Key: key, Exact: s.exact}, s, !unsynced})
+		case key != "" && s.exact:
+			keys = append(keys, signalKey.of(s.Name, key))
+		case key != "":
+			keys = append(keys, signalKey.of(signalName(s.Name), key))
+		}
+	}
+	l.reminders = append(x.withEarlier(id, signalKey, keys, limit), x.withEarlier(id, endedWait, waits, limit)...)
 	return l
 }
 
@@ -71,15 +67,23 @@ func signalName(step string) string {
 
 // Inherit gives a carryover to a job without steps. Publish must follow for the steps that it returns.
 func (x *Index) Inherit(batch *store.Batch, j *backlog.Job, l Carryover) (written []*Step) {
-	for _, name := range l.reminders {
-		x.addNote(batch, j, rows.Note{Kind: rows.Taken, Step: []byte(name)})
+	for _, r := range l.reminders {
+		x.addReminder(batch, j, r)
 	}
-	uses := map[string]int{}
+	used := map[string]bool{}
 	for _, signal := range l.Signals {
-		name := signalName(signal.Step.Name)
-		uses[name]++
-		if use := uses[name]; use > 1 {
-			name += "#" + strconv.Itoa(use)
+		if signal.Exact {
+			used[signal.Step.Name] = true
+		}
+	}
+	for _, signal := range l.Signals {
+		name := signal.Step.Name
+		if !signal.Exact {
+			name = signalName(signal.Step.Name)
+			for use := 2; used[name]; use++ {
+				name = signalName(signal.Step.Name) + "#" + strconv.Itoa(use)
+			}
+			used[name] = true
 		}
 		x.MarkSignal(batch, j, name)
 		written = append(written, x.SetSignal(batch, j, name, signal.Signal))
@@ -92,8 +96,11 @@ func (x *Index) Restart(batch *store.Batch, j *backlog.Job, size uint16, l Carry
 	n := x.nodes[j.ID]
 	for note := range x.journals[j.ID].notes {
 		if s := n.Step(string(note.Step)); note.Kind == rows.Call && !(s != nil && s.HasValue) {
-			l.reminders = append(l.reminders, sendReminder(string(note.Step)))
+			l.reminders = append(l.reminders, earlierSend.of(string(note.Step)))
 		}
+	}
+	if j.CancelRequested() {
+		l.reminders = append(l.reminders, earlierCancel.of())
 	}
 	x.hold(n, childAmount(j).Times(-1))
 	j.Restart(size)
@@ -107,14 +114,13 @@ func (x *Index) Restart(batch *store.Batch, j *backlog.Job, size uint16, l Carry
 
 // MayBeStaleSend reports whether children for a new step may come from a run before the job's last restart.
 func (x *Index) MayBeStaleSend(id uint64, step string) bool {
-	n := x.journals[id]
-	return n != nil && !x.HasCall(id, step) && n.has(sendReminder(step), rows.Taken)
+	return x.journals[id] != nil && !x.HasCall(id, step) && x.remembers(id, earlierSend.of(step))
 }
 
 // StepForSignal returns the name of the step that takes a signal, or of the one that has taken it with the same key. That
 // one is gone if the flow has restarted since.
 func (x *Index) StepForSignal(id uint64, name, key string, exact bool) (step string, duplicate bool) {
-	if key != "" && x.journals[id].has(keyReminder(name, key), rows.Taken) {
+	if key != "" && x.remembers(id, signalKey.of(name, key)) {
 		return name, true
 	}
 	if !exact {

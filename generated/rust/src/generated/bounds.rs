@@ -776,6 +776,9 @@ pub const QUEUE_FLOW_WAIT_MS_MAX: u64 = 3155760000000;
 /// Ms, per a flow's wait.
 pub const QUEUE_STAY_MS: u64 = 1000;
 
+/// Keys, and as many waits, per job.
+pub const QUEUE_RESTART_MEMORY_MAX: u64 = 128;
+
 /// Steps, per job.
 pub const QUEUE_STAY_STEPS_MIN: u64 = 16;
 

@@ -315,6 +315,7 @@ async fn method_queue_await_step(client: &crate::Client, v: &NamedValue) -> Resu
     let out = match v.get("call") { Some(x) => out.call(parse_queue_step_call(x)?), None => out };
     let out = match v.get("until") { Some(x) => out.until(crate::core::method::decode_instant(x.parse()?)), None => out };
     let out = match v.get("stay") { Some(x) => out.stay(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("shield") { Some(x) => out.shield(x.parse::<bool>()?), None => out };
     client.queue().await_step(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, v.field("token")?.parse::<u64>()?, v.field("name")?.parse::<String>()?, out).await.map(show_queue_awaited_step)
 }
 

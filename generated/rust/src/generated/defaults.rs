@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.6.0";
-pub const SPEC_FINGERPRINT: u64 = 0xdbd3900ed8668c8a;
+pub const SPEC_FINGERPRINT: u64 = 0xc44480e6d1a9470b;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

@@ -3943,6 +3943,7 @@ pub struct QueueAwaitStepOptions {
     pub(crate) call: Option<QueueStepCall>,
     pub(crate) until: Option<std::time::SystemTime>,
     pub(crate) stay: std::time::Duration,
+    pub(crate) shield: bool,
 }
 
 impl QueueAwaitStepOptions {
@@ -3996,6 +3997,14 @@ impl QueueAwaitStepOptions {
         self.stay = stay;
         self
     }
+
+    /// A graceful cancel does not end this wait. The default is false. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability flow_journal.
+    #[must_use]
+    pub fn shield(mut self, shield: bool) -> Self {
+        self.shield = shield;
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -4029,6 +4038,7 @@ impl crate::QueueClient {
                 call: match options.call { Some(one) => Some(self::encode_queue_step_call(one)?), None => None },
                 until: match options.until { Some(one) => Some(crate::core::method::encode_instant("until", one)?), None => None },
                 stay: crate::core::method::unless_zero(crate::core::options::units::<u64>("stay", options.stay, 1)?),
+                shield: crate::core::method::unless_zero(options.shield),
                 ..Default::default()
             })
         });
@@ -4093,8 +4103,9 @@ impl QueueStepsOptions {
         self
     }
 
-    /// With name and scope_token. The step's function begins even if a graceful cancel was requested. The default is
-    /// false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    /// With name and scope_token. The step's function begins even if a graceful cancel was requested, and that cancel
+    /// spares the step's children. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability flow_journal.
     #[must_use]
     pub fn shield(mut self, shield: bool) -> Self {
         self.shield = shield;

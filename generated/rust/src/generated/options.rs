@@ -464,7 +464,7 @@ impl StepOptions {
     }
 
     /// Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call. Give it
-    /// to every step of a clean-up or an undo. The default is false.
+    /// to every step of an undo. For waits and children too, make the calls on the shielded flow. The default is false.
     #[must_use]
     pub fn shield(mut self, shield: bool) -> Self {
         self.shield = shield;

@@ -4772,6 +4772,8 @@ pub struct QueueAwaitStepRequest {
     /// For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait;
     /// in milliseconds, at most queue_flow_wait_ms_max.
     pub stay: Option<u64>,
+    /// A graceful cancel does not end this wait.
+    pub shield: Option<bool>,
     pub _extensible: (),
 }
 
@@ -4785,35 +4787,41 @@ impl Record for QueueAwaitStepRequest {
         if let Some(v) = &self.timeout {
             w.field("timeout", "queue_flow_wait_ms_max").ranged(*v, 0, bounds::QUEUE_FLOW_WAIT_MS_MAX.into());
         }
-        if self.any.is_some() || self.reset_attempts.is_some() || self.call.is_some() || self.until.is_some() || self.stay.is_some() {
+        if self.any.is_some() || self.reset_attempts.is_some() || self.call.is_some() || self.until.is_some() || self.stay.is_some() || self.shield.is_some() {
             w.flag(self.any.is_some());
         }
         if let Some(v) = &self.any {
             w.list_field("any", "queue_any_steps_max", "queue_any_bytes_max").list(Ends::Count(32), v, bounds::QUEUE_ANY_STEPS_MAX, bounds::QUEUE_ANY_BYTES_MAX, |w, v| w.field("any", "queue_any_bytes_max").text(v, bounds::QUEUE_ANY_BYTES_MAX, false));
         }
-        if self.reset_attempts.is_some() || self.call.is_some() || self.until.is_some() || self.stay.is_some() {
+        if self.reset_attempts.is_some() || self.call.is_some() || self.until.is_some() || self.stay.is_some() || self.shield.is_some() {
             w.flag(self.reset_attempts.is_some());
         }
         if let Some(v) = &self.reset_attempts {
             w.flag(*v);
         }
-        if self.call.is_some() || self.until.is_some() || self.stay.is_some() {
+        if self.call.is_some() || self.until.is_some() || self.stay.is_some() || self.shield.is_some() {
             w.flag(self.call.is_some());
         }
         if let Some(v) = &self.call {
             v.write(w);
         }
-        if self.until.is_some() || self.stay.is_some() {
+        if self.until.is_some() || self.stay.is_some() || self.shield.is_some() {
             w.flag(self.until.is_some());
         }
         if let Some(v) = &self.until {
             w.field("until", "").u64(*v);
         }
-        if self.stay.is_some() {
+        if self.stay.is_some() || self.shield.is_some() {
             w.flag(self.stay.is_some());
         }
         if let Some(v) = &self.stay {
             w.field("stay", "queue_flow_wait_ms_max").ranged(*v, 0, bounds::QUEUE_FLOW_WAIT_MS_MAX.into());
+        }
+        if self.shield.is_some() {
+            w.flag(self.shield.is_some());
+        }
+        if let Some(v) = &self.shield {
+            w.flag(*v);
         }
     }
 
@@ -4828,7 +4836,8 @@ impl Record for QueueAwaitStepRequest {
         let call = if r.more() && r.flag()? { Some(QueueStepCall::read(r)?) } else { None };
         let until = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
         let stay = if r.more() && r.flag()? { Some(r.ranged(0, bounds::QUEUE_FLOW_WAIT_MS_MAX.into())?) } else { None };
-        Ok(Self { route, message_id, token, name, timeout, any, reset_attempts, call, until, stay, _extensible: () })
+        let shield = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, message_id, token, name, timeout, any, reset_attempts, call, until, stay, shield, _extensible: () })
     }
 }
 
@@ -4898,7 +4907,8 @@ pub struct QueueStepsRequest {
     /// For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to
     /// begin.
     pub call: Option<QueueStepCall>,
-    /// With name and scope_token. The step's function begins even if a graceful cancel was requested.
+    /// With name and scope_token. The step's function begins even if a graceful cancel was requested, and that cancel
+    /// spares the step's children.
     pub shield: Option<bool>,
     /// For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over.
     pub stopping: Option<bool>,
@@ -7269,6 +7279,7 @@ impl Request for QueueAwaitStepRequest {
             | (if self.call.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
             | (if self.until.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
             | (if self.stay.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
+            | (if self.shield.is_some() { super::session::capability::FLOW_JOURNAL } else { 0 })
     }
 }
 

@@ -777,6 +777,9 @@ export const queueFlowWaitMsMax = 3155760000000;
 /** Ms, per a flow's wait. */
 export const queueStayMs = 1000;
 
+/** Keys, and as many waits, per job. */
+export const queueRestartMemoryMax = 128;
+
 /** Steps, per job. */
 export const queueStayStepsMin = 16;
 

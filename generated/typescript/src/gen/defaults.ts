@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0xdbd3900ed8668c8an;
+export const specFingerprint = 0xc44480e6d1a9470bn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -278,7 +278,7 @@ export interface FlowStepOptions<T> extends FlowValueOptions<T> {
   readonly added?: boolean | undefined;
   /**
    * Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call. Give it to
-   * every step of a clean-up or an undo. The default is false.
+   * every step of an undo. For waits and children too, make the calls on the shielded flow. The default is false.
    */
   readonly shield?: boolean | undefined;
 }

@@ -4211,6 +4211,8 @@ export interface QueueAwaitStepRequest {
    * milliseconds, at most queue_flow_wait_ms_max.
    */
   readonly stay?: bigint | undefined;
+  /** A graceful cancel does not end this wait. */
+  readonly shield?: boolean | undefined;
 }
 
 function writeQueueAwaitStepRequest(w: Writer, v: QueueAwaitStepRequest): void {
@@ -4221,31 +4223,36 @@ function writeQueueAwaitStepRequest(w: Writer, v: QueueAwaitStepRequest): void {
   if (w.flag(v.timeout)) {
     w.field('timeout', 'queue_flow_wait_ms_max').u64(w.range(v.timeout, 0, queueFlowWaitMsMax));
   }
-  if (v.any !== undefined || v.resetAttempts !== undefined || v.call !== undefined || v.until !== undefined || v.stay !== undefined) {
+  if (v.any !== undefined || v.resetAttempts !== undefined || v.call !== undefined || v.until !== undefined || v.stay !== undefined || v.shield !== undefined) {
     if (w.flag(v.any)) {
       w.field('any', 'queue_any_steps_max', 'queue_any_bytes_max');
       w.u32(v.any.length);
       w.list(v.any, queueAnyStepsMax, queueAnyBytesMax, (w, v) => w.field('any', 'queue_any_bytes_max').text(v, queueAnyBytesMax));
     }
   }
-  if (v.resetAttempts !== undefined || v.call !== undefined || v.until !== undefined || v.stay !== undefined) {
+  if (v.resetAttempts !== undefined || v.call !== undefined || v.until !== undefined || v.stay !== undefined || v.shield !== undefined) {
     if (w.flag(v.resetAttempts)) {
       w.bool(v.resetAttempts);
     }
   }
-  if (v.call !== undefined || v.until !== undefined || v.stay !== undefined) {
+  if (v.call !== undefined || v.until !== undefined || v.stay !== undefined || v.shield !== undefined) {
     if (w.flag(v.call)) {
       writeQueueStepCall(w, v.call);
     }
   }
-  if (v.until !== undefined || v.stay !== undefined) {
+  if (v.until !== undefined || v.stay !== undefined || v.shield !== undefined) {
     if (w.flag(v.until)) {
       w.field('until').u64(v.until);
     }
   }
-  if (v.stay !== undefined) {
+  if (v.stay !== undefined || v.shield !== undefined) {
     if (w.flag(v.stay)) {
       w.field('stay', 'queue_flow_wait_ms_max').u64(w.range(v.stay, 0, queueFlowWaitMsMax));
+    }
+  }
+  if (v.shield !== undefined) {
+    if (w.flag(v.shield)) {
+      w.bool(v.shield);
     }
   }
 }
@@ -4261,7 +4268,8 @@ function readQueueAwaitStepRequest(r: Reader): QueueAwaitStepRequest {
   const $call = r.more && r.bool() ? readQueueStepCall(r) : undefined;
   const $until = r.more && r.bool() ? r.u64() : undefined;
   const $stay = r.more && r.bool() ? r.range(r.u64(), 0, queueFlowWaitMsMax) : undefined;
-  return { route: $route, messageId: $messageId, token: $token, name: $name, timeout: $timeout, any: $any, resetAttempts: $resetAttempts, call: $call, until: $until, stay: $stay };
+  const $shield = r.more && r.bool() ? r.bool() : undefined;
+  return { route: $route, messageId: $messageId, token: $token, name: $name, timeout: $timeout, any: $any, resetAttempts: $resetAttempts, call: $call, until: $until, stay: $stay, shield: $shield };
 }
 
 /** Return a step that is done, or else end the reservation and suspend the job until it is. */
@@ -4323,7 +4331,10 @@ export interface QueueStepsRequest {
    * For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin.
    */
   readonly call?: QueueStepCall | undefined;
-  /** With name and scope_token. The step's function begins even if a graceful cancel was requested. */
+  /**
+   * With name and scope_token. The step's function begins even if a graceful cancel was requested, and that cancel
+   * spares the step's children.
+   */
   readonly shield?: boolean | undefined;
   /** For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over. */
   readonly stopping?: boolean | undefined;
@@ -5680,7 +5691,7 @@ export const queueAwaitStep: Operation<QueueAwaitStepRequest, QueueAwaitStepRepl
   priority: true,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.flows | (request.any !== undefined || request.resetAttempts !== undefined ? Capability.flowScope : 0n) | (request.call !== undefined || request.until !== undefined || request.stay !== undefined ? Capability.flowJournal : 0n),
+  needs: (request) => Capability.flows | (request.any !== undefined || request.resetAttempts !== undefined ? Capability.flowScope : 0n) | (request.call !== undefined || request.until !== undefined || request.stay !== undefined || request.shield !== undefined ? Capability.flowJournal : 0n),
   request: /* @__PURE__ */ codec(writeQueueAwaitStepRequest, readQueueAwaitStepRequest),
   reply: /* @__PURE__ */ codec(writeQueueAwaitStepReply, readQueueAwaitStepReply),
 };

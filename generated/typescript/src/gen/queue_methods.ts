@@ -1765,6 +1765,11 @@ export interface QueueAwaitStepOptions extends CallOptions {
    * The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
    */
   readonly stayMs?: number | undefined;
+  /**
+   * A graceful cancel does not end this wait. The default is false. Setting it fails with conn.unsupported if the
+   * broker lacks the capability flow_journal.
+   */
+  readonly shield?: boolean | undefined;
 }
 
 /** The options of queue.steps. */
@@ -1789,8 +1794,9 @@ export interface QueueStepsOptions extends CallOptions {
    */
   readonly call?: QueueStepCall | undefined;
   /**
-   * With name and scope_token. The step's function begins even if a graceful cancel was requested. The default is
-   * false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+   * With name and scope_token. The step's function begins even if a graceful cancel was requested, and that cancel
+   * spares the step's children. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+   * capability flow_journal.
    */
   readonly shield?: boolean | undefined;
   /**
@@ -2376,7 +2382,7 @@ export class QueueMethods {
    * name: The name of the step. It is not empty. The limit is 128 bytes (queue_step_name_bytes_max).
    */
   async awaitStep(route: string, messageId: bigint | string, token: bigint, name: string, options: QueueAwaitStepOptions = {}): Promise<QueueAwaitedStep> {
-    checkOptions(options, ['timeoutMs', 'any', 'resetAttempts', 'call', 'until', 'stayMs', 'signal']);
+    checkOptions(options, ['timeoutMs', 'any', 'resetAttempts', 'call', 'until', 'stayMs', 'shield', 'signal']);
     const $request = (): QueueAwaitStepRequest => ({
       route: route,
       messageId: encodeId('messageId', messageId),
@@ -2388,6 +2394,7 @@ export class QueueMethods {
       call: options.call === undefined ? undefined : encodeQueueStepCall(options.call),
       until: options.until === undefined ? undefined : encodeInstant('until', options.until),
       stay: options.stayMs === undefined ? undefined : unlessZero(BigInt(units('stayMs', options.stayMs, 1))),
+      shield: options.shield === undefined ? undefined : unlessZero(options.shield),
     });
     const $r = await withValue(this.#engine, route, await askResending(this.#engine, queueAwaitStep, route, $request, options.signal), 'value', options.signal);
     if ($r.state === 2) throw named('queue.await_step', route, failure('job.suspended', 'the job waits for the step, so its reservation has ended. Stop without an outcome'));

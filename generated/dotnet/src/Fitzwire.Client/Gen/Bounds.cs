@@ -794,6 +794,9 @@ internal static class Bounds
     /// <summary>Ms, per a flow's wait.</summary>
     public const int QueueStayMs = 1000;
 
+    /// <summary>Keys, and as many waits, per job.</summary>
+    public const int QueueRestartMemoryMax = 128;
+
     /// <summary>Steps, per job.</summary>
     public const int QueueStayStepsMin = 16;
 

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0xdbd3900ed8668c8a;
+    public const ulong SpecFingerprint = 0xc44480e6d1a9470b;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

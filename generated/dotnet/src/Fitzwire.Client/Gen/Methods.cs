@@ -2600,6 +2600,12 @@ public sealed record QueueAwaitStepOptions
     /// capability flow_journal.
     /// </summary>
     public TimeSpan Stay { get; init; }
+
+    /// <summary>
+    /// A graceful cancel does not end this wait. The default is false. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability flow_journal.
+    /// </summary>
+    public bool Shield { get; init; }
 }
 
 public partial class QueueClient
@@ -2634,6 +2640,7 @@ public partial class QueueClient
                 Call = options.Call is { } _someCall ? Conversions.Encode(_someCall, "queue.await_step") : null,
                 Until = options.Until is { } _someUntil ? Conversions.UnixMs("Until", _someUntil) : null,
                 Stay = Conversions.UnlessZero(Units.Of<ulong>("Stay", options.Stay, 1)),
+                Shield = Conversions.UnlessZero(options.Shield),
             };
         });
         Wire.QueueAwaitStepReply _named = await Engine.AskResendingAsync(Wire.Operations.QueueAwaitStep, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -2672,8 +2679,9 @@ public sealed record QueueStepsOptions
     public QueueStepCall? Call { get; init; }
 
     /// <summary>
-    /// With name and scope_token. The step's function begins even if a graceful cancel was requested. The default is
-    /// false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+    /// With name and scope_token. The step's function begins even if a graceful cancel was requested, and that cancel
+    /// spares the step's children. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability flow_journal.
     /// </summary>
     public bool Shield { get; init; }
 

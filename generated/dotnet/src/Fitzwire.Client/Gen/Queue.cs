@@ -5771,6 +5771,9 @@ internal sealed record QueueAwaitStepRequest
     /// in milliseconds, at most queue_flow_wait_ms_max.
     /// </summary>
     public ulong? Stay { get; init; }
+
+    /// <summary>A graceful cancel does not end this wait.</summary>
+    public bool? Shield { get; init; }
 }
 
 internal static partial class Codecs
@@ -5786,32 +5789,37 @@ internal static partial class Codecs
         {
             w.Field("timeout", "queue_flow_wait_ms_max").U64(w.Within(_timeout, 0, Bounds.QueueFlowWaitMsMax));
         }
-        if (v.Any is not null || v.ResetAttempts is not null || v.Call is not null || v.Until is not null || v.Stay is not null) w.Flag(v.Any is not null);
+        if (v.Any is not null || v.ResetAttempts is not null || v.Call is not null || v.Until is not null || v.Stay is not null || v.Shield is not null) w.Flag(v.Any is not null);
         if (v.Any is { } _any)
         {
             w.Field("any", "queue_any_steps_max", "queue_any_bytes_max");
             w.U32((uint)_any.Count);
             w.List(_any, Bounds.QueueAnyStepsMax, Bounds.QueueAnyBytesMax, (w, v) => w.Field("any", "queue_any_bytes_max").Text(v, Bounds.QueueAnyBytesMax));
         }
-        if (v.ResetAttempts is not null || v.Call is not null || v.Until is not null || v.Stay is not null) w.Flag(v.ResetAttempts is not null);
+        if (v.ResetAttempts is not null || v.Call is not null || v.Until is not null || v.Stay is not null || v.Shield is not null) w.Flag(v.ResetAttempts is not null);
         if (v.ResetAttempts is { } _resetAttempts)
         {
             w.Flag(_resetAttempts);
         }
-        if (v.Call is not null || v.Until is not null || v.Stay is not null) w.Flag(v.Call is not null);
+        if (v.Call is not null || v.Until is not null || v.Stay is not null || v.Shield is not null) w.Flag(v.Call is not null);
         if (v.Call is { } _call)
         {
             WriteQueueStepCall(w, _call);
         }
-        if (v.Until is not null || v.Stay is not null) w.Flag(v.Until is not null);
+        if (v.Until is not null || v.Stay is not null || v.Shield is not null) w.Flag(v.Until is not null);
         if (v.Until is { } _until)
         {
             w.Field("until", "").U64(_until);
         }
-        if (v.Stay is not null) w.Flag(v.Stay is not null);
+        if (v.Stay is not null || v.Shield is not null) w.Flag(v.Stay is not null);
         if (v.Stay is { } _stay)
         {
             w.Field("stay", "queue_flow_wait_ms_max").U64(w.Within(_stay, 0, Bounds.QueueFlowWaitMsMax));
+        }
+        if (v.Shield is not null) w.Flag(v.Shield is not null);
+        if (v.Shield is { } _shield)
+        {
+            w.Flag(_shield);
         }
     }
 
@@ -5827,7 +5835,8 @@ internal static partial class Codecs
         QueueStepCall? _call = r.More && r.Flag() ? ReadQueueStepCall(r) : null;
         ulong? _until = r.More && r.Flag() ? r.U64() : null;
         ulong? _stay = r.More && r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueFlowWaitMsMax) : null;
-        return new() { Route = _route, MessageId = _messageId, Token = _token, Name = _name, Timeout = _timeout, Any = _any, ResetAttempts = _resetAttempts, Call = _call, Until = _until, Stay = _stay };
+        bool? _shield = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Token = _token, Name = _name, Timeout = _timeout, Any = _any, ResetAttempts = _resetAttempts, Call = _call, Until = _until, Stay = _stay, Shield = _shield };
     }
 }
 
@@ -5919,7 +5928,8 @@ internal sealed record QueueStepsRequest
     public QueueStepCall? Call { get; init; }
 
     /// <summary>
-    /// With name and scope_token. The step's function begins even if a graceful cancel was requested.
+    /// With name and scope_token. The step's function begins even if a graceful cancel was requested, and that cancel
+    /// spares the step's children.
     /// </summary>
     public bool? Shield { get; init; }
 
@@ -7709,7 +7719,7 @@ internal static partial class Operations
         Priority = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Flows | (request.Any is null ? 0 : Capability.FlowScope) | (request.ResetAttempts is null ? 0 : Capability.FlowScope) | (request.Call is null ? 0 : Capability.FlowJournal) | (request.Until is null ? 0 : Capability.FlowJournal) | (request.Stay is null ? 0 : Capability.FlowJournal),
+        Needs = request => Capability.Flows | (request.Any is null ? 0 : Capability.FlowScope) | (request.ResetAttempts is null ? 0 : Capability.FlowScope) | (request.Call is null ? 0 : Capability.FlowJournal) | (request.Until is null ? 0 : Capability.FlowJournal) | (request.Stay is null ? 0 : Capability.FlowJournal) | (request.Shield is null ? 0 : Capability.FlowJournal),
         Request = new(Codecs.WriteQueueAwaitStepRequest, Codecs.ReadQueueAwaitStepRequest),
         Reply = new(Codecs.WriteQueueAwaitStepReply, Codecs.ReadQueueAwaitStepReply),
     };

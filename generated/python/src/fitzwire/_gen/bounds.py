@@ -781,6 +781,9 @@ QUEUE_FLOW_WAIT_MS_MAX: Final = 3155760000000
 QUEUE_STAY_MS: Final = 1000
 """Ms, per a flow's wait."""
 
+QUEUE_RESTART_MEMORY_MAX: Final = 128
+"""Keys, and as many waits, per job."""
+
 QUEUE_STAY_STEPS_MIN: Final = 16
 """Steps, per job."""
 

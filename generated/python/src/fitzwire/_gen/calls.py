@@ -938,6 +938,8 @@ async def call_Queue_await_step(client: Client, v: dict[str, Any]) -> Any:
         given["until"] = _decode_instant(int(v["until"]))
     if "stay" in v:
         given["stay"] = int(v["stay"]) / 1000
+    if "shield" in v:
+        given["shield"] = v["shield"] == "true"
     return show_queue_awaited_step(await client.queue.await_step(**given))
 
 

@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.6.0"
-SPEC_FINGERPRINT: Final = 0xDBD3900ED8668C8A
+SPEC_FINGERPRINT: Final = 0xC44480E6D1A9470B
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191

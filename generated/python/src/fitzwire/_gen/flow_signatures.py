@@ -65,7 +65,8 @@ class Flow:
         Otherwise such a job is delayed as diverged. Later runs are not checked for the step. To leave those jobs out,
         ask the flow whether it is patched instead. The default is false.
         shield: Keeps a graceful cancel of the job from cancelling this step. The cancel waits for the next other call.
-        Give it to every step of a clean-up or an undo. The default is false.
+        Give it to every step of an undo. For waits and children too, make the calls on the shielded flow. The default
+        is false.
         """
         return self._step(name, fn, type, options={"attempts": attempts, "timeout": timeout, "added": added, "shield": shield})
 

@@ -4650,6 +4650,8 @@ class QueueAwaitStepRequest:
     """For the scope flow. How long the reply may take, if the broker lets the run stay in its worker through the wait;
     in milliseconds, at most queue_flow_wait_ms_max.
     """
+    shield: bool | None = None
+    """A graceful cancel does not end this wait."""
 
 
 def write_queue_await_step_request(w: Writer, v: QueueAwaitStepRequest) -> None:
@@ -4665,26 +4667,31 @@ def write_queue_await_step_request(w: Writer, v: QueueAwaitStepRequest) -> None:
         w.field("any", "queue_any_steps_max", "queue_any_bytes_max")
         w.u32(len(v.any))
         w.items(v.any, QUEUE_ANY_STEPS_MAX, QUEUE_ANY_BYTES_MAX, lambda w, v: w.field("any", "queue_any_bytes_max").text(v, QUEUE_ANY_BYTES_MAX))
-    elif v.reset_attempts is not None or v.call is not None or v.until is not None or v.stay is not None:
+    elif v.reset_attempts is not None or v.call is not None or v.until is not None or v.stay is not None or v.shield is not None:
         w.flag(False)
     if v.reset_attempts is not None:
         w.flag(True)
         w.flag(v.reset_attempts)
-    elif v.call is not None or v.until is not None or v.stay is not None:
+    elif v.call is not None or v.until is not None or v.stay is not None or v.shield is not None:
         w.flag(False)
     if v.call is not None:
         w.flag(True)
         write_queue_step_call(w, v.call)
-    elif v.until is not None or v.stay is not None:
+    elif v.until is not None or v.stay is not None or v.shield is not None:
         w.flag(False)
     if v.until is not None:
         w.flag(True)
         w.field("until", "").u64(v.until)
-    elif v.stay is not None:
+    elif v.stay is not None or v.shield is not None:
         w.flag(False)
     if v.stay is not None:
         w.flag(True)
         w.field("stay", "queue_flow_wait_ms_max").u64(w.within(v.stay, 0, QUEUE_FLOW_WAIT_MS_MAX))
+    elif v.shield is not None:
+        w.flag(False)
+    if v.shield is not None:
+        w.flag(True)
+        w.flag(v.shield)
 
 
 def read_queue_await_step_request(r: Reader) -> QueueAwaitStepRequest:
@@ -4698,6 +4705,7 @@ def read_queue_await_step_request(r: Reader) -> QueueAwaitStepRequest:
     _call = read_queue_step_call(r) if r.more and r.flag() else None
     _until = r.u64() if r.more and r.flag() else None
     _stay = r.within(r.u64(), 0, QUEUE_FLOW_WAIT_MS_MAX) if r.more and r.flag() else None
+    _shield = r.flag() if r.more and r.flag() else None
     return QueueAwaitStepRequest(
         route=_route,
         message_id=_message_id,
@@ -4709,6 +4717,7 @@ def read_queue_await_step_request(r: Reader) -> QueueAwaitStepRequest:
         call=_call,
         until=_until,
         stay=_stay,
+        shield=_shield,
     )
 
 
@@ -4776,7 +4785,9 @@ class QueueStepsRequest:
     call: QueueStepCall | None = None
     """For the scope flow, with name and scope_token. The journal's entry for the call whose function is about to begin."""
     shield: bool | None = None
-    """With name and scope_token. The step's function begins even if a graceful cancel was requested."""
+    """With name and scope_token. The step's function begins even if a graceful cancel was requested, and that cancel
+    spares the step's children.
+    """
     stopping: bool | None = None
     """For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may take over."""
 
@@ -6249,7 +6260,7 @@ QUEUE_AWAIT_STEP: Final[Operation[QueueAwaitStepRequest, QueueAwaitStepReply]] =
     priority=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.FLOWS | (0 if request.any is None else Capability.FLOW_SCOPE) | (0 if request.reset_attempts is None else Capability.FLOW_SCOPE) | (0 if request.call is None else Capability.FLOW_JOURNAL) | (0 if request.until is None else Capability.FLOW_JOURNAL) | (0 if request.stay is None else Capability.FLOW_JOURNAL),
+    needs=lambda request: Capability.FLOWS | (0 if request.any is None else Capability.FLOW_SCOPE) | (0 if request.reset_attempts is None else Capability.FLOW_SCOPE) | (0 if request.call is None else Capability.FLOW_JOURNAL) | (0 if request.until is None else Capability.FLOW_JOURNAL) | (0 if request.stay is None else Capability.FLOW_JOURNAL) | (0 if request.shield is None else Capability.FLOW_JOURNAL),
     request=Codec(write=write_queue_await_step_request, read=read_queue_await_step_request),
     reply=Codec(write=write_queue_await_step_reply, read=read_queue_await_step_reply),
 )

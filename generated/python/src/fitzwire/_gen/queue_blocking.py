@@ -486,7 +486,7 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.set_step(route=route, message_id=message_id, name=name, value=value, call=call, generation=generation))
 
-    def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False, call: QueueStepCall | None = None, until: Instant | None = None, stay: Seconds | timedelta | None = 0) -> QueueAwaitedStep:
+    def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False, call: QueueStepCall | None = None, until: Instant | None = None, stay: Seconds | timedelta | None = 0, shield: bool | None = False) -> QueueAwaitedStep:
         """Returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and fails
         with job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the
         step is done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
@@ -512,9 +512,11 @@ class BlockingQueueMethods(Domain):
         the wait. It is a whole number of milliseconds and is never rounded. The maximum is 3155760000000 ms
         (queue_flow_wait_ms_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
         capability flow_journal.
+        shield: A graceful cancel does not end this wait. The default is false. Setting it fails with
+        conn.unsupported if the broker lacks the capability flow_journal.
         """
         any = self._evaluated(any)
-        return self._connection.run(lambda _client: _client.queue.await_step(route=route, message_id=message_id, token=token, name=name, timeout=timeout, any=any, reset_attempts=reset_attempts, call=call, until=until, stay=stay))
+        return self._connection.run(lambda _client: _client.queue.await_step(route=route, message_id=message_id, token=token, name=name, timeout=timeout, any=any, reset_attempts=reset_attempts, call=call, until=until, stay=stay, shield=shield))
 
     def steps(self, route: str, message_id: int | str, *, name: str | None = "", finished: bool | None = False, omit_values: bool | None = False, scope_token: int | str | None = None, call: QueueStepCall | None = None, shield: bool | None = False, stopping: bool | None = False) -> Items[QueueStep]:
         """Yields the steps of an unfinished job or a dead letter, in the order of their creation. A failure stands
@@ -534,8 +536,9 @@ class BlockingQueueMethods(Domain):
         call: For the scope flow, with name and scope_token. The journal's entry for the call whose function is about
         to begin. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
         flow_journal.
-        shield: With name and scope_token. The step's function begins even if a graceful cancel was requested. The
-        default is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+        shield: With name and scope_token. The step's function begins even if a graceful cancel was requested, and
+        that cancel spares the step's children. The default is false. Setting it fails with conn.unsupported if the
+        broker lacks the capability flow_journal.
         stopping: For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may
         take over. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
         flow_journal.

@@ -1980,7 +1980,7 @@ class QueueMethods:
             )
         return _queue_step_value_decode(await _fetched(self._engine, QUEUE_SET_STEP.subject(_request), await _ask_uploading(self._engine, QUEUE_SET_STEP, _request, "value", WireQueueValueFile, lambda _request: _ask_resending(self._engine, QUEUE_SET_STEP, _request)), "value"))
 
-    async def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False, call: QueueStepCall | None = None, until: Instant | None = None, stay: Seconds | timedelta | None = 0) -> QueueAwaitedStep:
+    async def await_step(self, route: str, message_id: int | str, token: int, name: str, *, timeout: Seconds | timedelta | None = None, any: Iterable[str] | None = (), reset_attempts: bool | None = False, call: QueueStepCall | None = None, until: Instant | None = None, stay: Seconds | timedelta | None = 0, shield: bool | None = False) -> QueueAwaitedStep:
         """Returns a step of a received job if that is done or has timed out. Otherwise it suspends the job and fails
         with job.suspended: the reservation has ended without using an attempt, and the job is redelivered when the
         step is done. Stop then, and give its message no outcome. A worker's handler uses flow instead.
@@ -2006,6 +2006,8 @@ class QueueMethods:
         the wait. It is a whole number of milliseconds and is never rounded. The maximum is 3155760000000 ms
         (queue_flow_wait_ms_max). The default is 0. Setting it fails with conn.unsupported if the broker lacks the
         capability flow_journal.
+        shield: A graceful cancel does not end this wait. The default is false. Setting it fails with
+        conn.unsupported if the broker lacks the capability flow_journal.
         """
         with _naming(QUEUE_AWAIT_STEP, route):
             _request = WireQueueAwaitStepRequest(
@@ -2019,6 +2021,7 @@ class QueueMethods:
                 call=None if call is None else _queue_step_call_encode(QUEUE_AWAIT_STEP, call),
                 until=None if until is None else _encode_instant("until", until),
                 stay=_encode_duration("stay", (0 if stay is None else stay), 1) or None,
+                shield=shield or None,
             )
         _reply = await _fetched(self._engine, QUEUE_AWAIT_STEP.subject(_request), await _ask_resending(self._engine, QUEUE_AWAIT_STEP, _request), "value")
         if _reply.state == 2:
@@ -2044,8 +2047,9 @@ class QueueMethods:
         call: For the scope flow, with name and scope_token. The journal's entry for the call whose function is about
         to begin. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
         flow_journal.
-        shield: With name and scope_token. The step's function begins even if a graceful cancel was requested. The
-        default is false. Setting it fails with conn.unsupported if the broker lacks the capability flow_journal.
+        shield: With name and scope_token. The step's function begins even if a graceful cancel was requested, and
+        that cancel spares the step's children. The default is false. Setting it fails with conn.unsupported if the
+        broker lacks the capability flow_journal.
         stopping: For the scope flow, with name and scope_token. The worker is stopping, and asks whether another may
         take over. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
         flow_journal.

@@ -568,6 +568,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["stay"]; ok {
 			o.Stay = scan[time.Duration](p, x) * time.Millisecond
 		}
+		if x, ok := v["shield"]; ok {
+			o.Shield = scan[bool](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
