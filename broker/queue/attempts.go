@@ -40,13 +40,10 @@ type fate struct {
 // decide returns the fate of a job after an event, and changes nothing.
 func (a *attempts) decide(j *backlog.Job, e outcome.Event) fate {
 	f := a.family
+	if j.CancelRequested() {
+		e.Cancel = outcome.GracefulCancel{Withdrawn: f.isWithdrawn(j), Interrupted: j.Run().Interrupted, Pending: f.Flows.CancelPending(j)}
+	}
 	x := fate{Outcome: f.Jobs.Decide(j, e), job: j, to: backlog.Ready}
-	if x.DeadOf == outcome.DeadOfAttempts && j.Run().Interrupted && (x.Lost || f.Flows.CancelPending(j)) {
-		x.Outcome = f.Jobs.Decide(j, outcome.Event{Kind: outcome.Snoozed}) // its clean-up gets a run of its own
-	}
-	if f.isWithdrawn(j) && e.Kind != outcome.Corrupt {
-		x.Outcome = outcome.Outcome{Cancel: true, Lost: x.Lost}
-	}
 	if ms := x.Delay.Milliseconds(); x.Jitter {
 		x.Delay = domain.Ms(ms - int64(f.token()%uint64(ms/2+1)))
 	}

@@ -38,8 +38,8 @@ func (f *family) mayComplete(j *backlog.Job, token uint64) bool {
 	return token != 0 && token == j.Token() && !j.WasSuspended() && j.Run().Unfit == ""
 }
 
-// hasBegunFlow reports whether replacing the job would abandon a flow that is partly done.
-func (f *family) hasBegunFlow(j *backlog.Job) bool {
+// replacingLosesSteps reports whether replacing the job would abandon its steps or signals, or a flow that is partly done.
+func (f *family) replacingLosesSteps(j *backlog.Job) bool {
 	return f.Flows.Node(j.ID).StepCount() > 0 || j.Run().Stepping || j.Restarts() > 0
 }
 

@@ -157,10 +157,7 @@ func (f *family) pick(r *matching.Request, only *backlog.Queue) (taken []reserva
 		x.token, x.ahead = f.token(), j.LeadsRun(state.ReadAhead) && j.Size <= bounds.QueueCacheBodyMax
 		taken = append(taken, x)
 		f.Jobs.Reserve(j, r.Worker.Session.Number(), x.token, terms, now, r.Reservation)
-		if booking.Flow != 0 {
-			j.Book(booking)
-			f.ReportIndex()
-		}
+		f.book(j, booking)
 		f.stays.noteDelivery(j, r)
 		if r.Routed() {
 			q.Rotate(r.Takes)
@@ -170,6 +167,14 @@ func (f *family) pick(r *matching.Request, only *backlog.Queue) (taken []reserva
 		f.patrol.start()
 	}
 	return taken, passed == bounds.StorageSliceMax
+}
+
+// book gives a job that was just reserved the room that was claimed for its result.
+func (f *family) book(j *backlog.Job, booking backlog.Booking) {
+	if booking.Flow != 0 {
+		j.Book(booking)
+		f.ReportIndex()
+	}
 }
 
 // setAside takes a ready job out of a request's way, if it has expired before its timer has fired,

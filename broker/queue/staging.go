@@ -41,7 +41,7 @@ func (d *Domain) Stage(family uint32, fill func(*Staging)) {
 // finish a flow that takes longer than its period (H-21).
 func (s *Staging) Add(batch *store.Batch, r pattern.Route, job Job) (stored bool, err error) {
 	f := s.mailbox.Family
-	if job.replace && slices.ContainsFunc(f.Jobs.Queue(r.Path()).Owners(job.options.Extras().Unique), f.hasBegunFlow) {
+	if job.replace && slices.ContainsFunc(f.Jobs.Queue(r.Path()).Owners(job.options.Extras().Unique), f.replacingLosesSteps) {
 		job.replace = false
 	}
 	p, jobs := &plan{}, []Job{job}

@@ -214,10 +214,7 @@ func (st *stay) deliver() bool {
 	st.forget()
 	f.Jobs.Reserve(j, st.session.Number(), st.token, terms, now, max(st.taker.Reservation, st.until.Sub(now)))
 	j.Note(func(run *backlog.Run) { run.InScope, run.Taker, run.StayedAt = true, st.taker, st.step })
-	if booking.Flow != 0 {
-		j.Book(booking)
-		f.ReportIndex()
-	}
+	f.book(j, booking)
 	f.patrol.start()
 	st.replyOnceDurable(step, timedOut)
 	return true
@@ -228,7 +225,7 @@ func (st *stay) replyOnceDurable(step *flow.Step, timedOut bool) {
 	f, j := st.all.family, st.job
 	changes := &settlements{}
 	if step.NeedsClosing(f.Clock.Now()) {
-		changes.steps = append(changes.steps, f.Flows.Close(&changes.batch, step))
+		changes.closeWait(f, step)
 	}
 	if st.keepMs > 0 {
 		j.Keep(&changes.batch, st.keepMs)

@@ -22,7 +22,20 @@ func (x *Index) HasBegun(j *backlog.Job) bool {
 
 // CancelPending reports whether the job has a graceful cancel that has not ended any of its steps yet.
 func (x *Index) CancelPending(j *backlog.Job) bool {
-	return j.CancelRequested() && !j.Erased() && !slices.ContainsFunc(x.nodes[j.ID].Steps(), func(s *Step) bool { return s.Cancelled })
+	return j.CancelRequested() && !j.Erased() && !x.nodes[j.ID].hasCancelledStep()
+}
+
+// hasCancelledStep reports whether a graceful cancel has ended one of the job's steps. n may be nil.
+func (n *Node) hasCancelledStep() bool {
+	if n == nil {
+		return false
+	}
+	for _, packed := range n.packed.all() {
+		if packed.unpack(n).Cancelled {
+			return true
+		}
+	}
+	return slices.ContainsFunc(n.steps, func(s *Step) bool { return s.Cancelled })
 }
 
 // CancelEndsRestart reports whether a job must end instead of restarting: its handler has got the cancel, or a whole

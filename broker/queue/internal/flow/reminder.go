@@ -72,7 +72,7 @@ func (x *Index) NoteAny(batch *store.Batch, j *backlog.Job, names []string) {
 	}
 }
 
-// NoteTimeout precedes the closing of a step that has timed out, and remembers the names for which it has waited.
+// NoteTimeout precedes the closing of a step. If that has waited in vain for one of several, it remembers their names.
 func (x *Index) NoteTimeout(batch *store.Batch, s *Step) {
 	for _, name := range s.Links().Any {
 		x.remind(batch, s.Owner.Job, endedWait.of(name))
@@ -81,10 +81,12 @@ func (x *Index) NoteTimeout(batch *store.Batch, s *Step) {
 
 // WaitHasEnded reports whether the job has waited in vain for a step that it does not have, or before a restart.
 func (x *Index) WaitHasEnded(id uint64, name string, now clock.Instant) bool {
-	for _, s := range slices.Backward(x.nodes[id].Steps()) {
-		if slices.Contains(s.Links().Any, name) {
-			_, timedOut := s.State(now)
-			return timedOut
+	if n := x.nodes[id]; n != nil {
+		for _, s := range slices.Backward(n.steps) { // a packed step waits for no others
+			if slices.Contains(s.Links().Any, name) {
+				_, timedOut := s.State(now)
+				return timedOut
+			}
 		}
 	}
 	return x.remembers(id, endedWait.of(name))

@@ -131,6 +131,14 @@ type Event struct {
 	At       time.Time // of Undecodable, by the broker's clock
 
 	Uncounted bool // the data format has no count for Diverged
+	Cancel    GracefulCancel
+}
+
+// GracefulCancel says what a job's cancel request means for the end of its run.
+type GracefulCancel struct {
+	Withdrawn   bool // the job has nothing to clean up
+	Interrupted bool // the request came during this run
+	Pending     bool // the handler has not got it
 }
 
 // Why a job is dead, in the log and the metric.
@@ -148,7 +156,7 @@ const (
 // Outcome is what becomes of a job. Unless it says otherwise, the job is ready at its old position.
 type Outcome struct {
 	Details *rows.Details // the job's next ones
-	Cancel  bool          // it gives way to its successor, and nothing else applies
+	Cancel  bool          // it gives way to its successor or its cancel request, and nothing else applies
 	DeadOf  string        // why it becomes a dead letter instead of being redelivered, if it does
 	Requeue bool          // it goes behind all that is ready after Delay
 	Delay   time.Duration
@@ -189,8 +197,10 @@ func Decide(j Job, o Options, e Event) Outcome {
 		x.Requeue, x.Delay, x.Jitter = true, domain.Ms(bounds.QueueSuspectDelayMs), true
 	}
 	switch {
-	case j.HasSuccessor && e.Kind != Corrupt: // an operator must learn of corruption
+	case (j.HasSuccessor || e.Cancel.Withdrawn) && e.Kind != Corrupt: // an operator must learn of corruption
 		return Outcome{Cancel: true, Lost: x.Lost}
+	case x.DeadOf == DeadOfAttempts && e.Cancel.Interrupted && (x.Lost || e.Cancel.Pending):
+		return Decide(j, o, Event{Kind: Snoozed}) // the clean-up gets a run of its own
 	case x.DeadOf != "":
 	case e.Kind == LifetimeEnded, j.Overdue && e.Kind != Unconfirmed:
 		x.Requeue, x.Delay, x.Jitter = false, 0, false
