@@ -4216,9 +4216,9 @@
   edits:
   - file: broker/queue/internal/outcome/outcome.go
     find: |-
-      case j.HasSuccessor &&
+      case (j.HasSuccessor ||
     put: |-
-      case j.HasSuccessor && !fault("queue.replaced-job-retried") &&
+      case (j.HasSuccessor && !fault("queue.replaced-job-retried") ||
 
 - id: queue.undecodable-for-ever
   side: broker
