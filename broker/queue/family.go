@@ -129,7 +129,7 @@ func (f *family) Due() clock.Instant {
 	if f.Matcher.Busy() || f.Jobs.HasReadied() || f.Jobs.HasDeferred() || f.hasChores() {
 		return 0
 	}
-	return min(f.Base.Due(), f.Wheel.Next())
+	return min(f.Base.Due(), f.Wheel.Next(), f.stays.nextTimeout())
 }
 
 // Serve is part of domain.DurableFamily. Every operation begins with it. While the family is
@@ -139,6 +139,7 @@ func (f *family) Serve(now clock.Instant) {
 	if f.Due() > now || f.Paused() {
 		return
 	}
+	f.stays.wakeTimedOut(now)
 	for x := range f.Wheel.Expired(now, bounds.StorageSliceMax) {
 		switch x := x.(type) {
 		case *backlog.Job:

@@ -15,6 +15,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/queue/internal/timer"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -28,6 +29,9 @@ type stays struct {
 	// bySelector groups them by their workers' selectors, so that a ready job finds those in its way.
 	bySelector map[string]map[*stay]bool
 	changed    []*stay // whose jobs have left their suspension in this critical section
+	// timed are those whose waits time out while they last, soonest first. The wheel would end a short sleep up to a
+	// tick late, in every round of a loop.
+	timed []*stay
 }
 
 // stay is the held reply of one run.
@@ -41,6 +45,7 @@ type stay struct {
 	step    string
 	taker   *backlog.Taker
 	length  time.Duration
+	timeout clock.Instant // of the step
 	// keepMs and until are what the worker was promised of its reservation, and so the least that the next one gets.
 	keepMs int64
 	until  clock.Instant
@@ -65,6 +70,7 @@ func (x *stays) plan(s peer.Session, call peer.Call, j *backlog.Job, step *flow.
 		return nil
 	}
 	st := &stay{all: x, session: s, job: j, token: j.Token(), step: step.Name, taker: taker, length: length, until: j.At}
+	st.timeout = step.Deadline()
 	if j.Kept() {
 		st.keepMs = j.HoldMs
 	}
@@ -101,7 +107,32 @@ func (st *stay) begin(request *domain.Pending) bool {
 	f := st.all.family
 	st.call = st.session.Park(request.Call)
 	f.Wheel.Set(st, f.Clock.Now().Add(st.length))
+	if x := st.all; st.timeout <= st.At {
+		at, _ := slices.BinarySearchFunc(x.timed, st, byTimeout)
+		x.timed = slices.Insert(x.timed, at, st)
+	}
 	return true
+}
+
+func byTimeout(a, b *stay) int {
+	return cmp.Or(cmp.Compare(a.timeout, b.timeout), cmp.Compare(a.job.ID, b.job.ID))
+}
+
+// nextTimeout returns when wakeTimedOut has something to do.
+func (x *stays) nextTimeout() clock.Instant {
+	if len(x.timed) == 0 {
+		return clock.Never
+	}
+	return x.timed[0].timeout
+}
+
+// wakeTimedOut resumes the jobs whose waits have timed out during their stays.
+func (x *stays) wakeTimedOut(now clock.Instant) {
+	for budget := bounds.StorageSliceMax; budget > 0 && x.nextTimeout() <= now; budget-- {
+		j := x.timed[0].job
+		x.timed = slices.Delete(x.timed, 0, 1)
+		x.family.Flows.Observe(j)
+	}
 }
 
 // endUnlessWaiting follows the publication of the suspension, at which the job may have died or left instead.
@@ -133,6 +164,9 @@ func (st *stay) Expire() { st.end() }
 func (st *stay) forget() {
 	x, session, selector := st.all, st.session.Number(), st.taker.Selector.Text()
 	x.family.Wheel.Remove(st)
+	if at, found := slices.BinarySearchFunc(x.timed, st, byTimeout); found {
+		x.timed = slices.Delete(x.timed, at, at+1)
+	}
 	delete(x.byJob, st.job)
 	x.bySession[session]--
 	if x.bySession[session] == 0 {

@@ -60,6 +60,18 @@ func TestRunStaysThroughAShortWait(t *testing.T) {
 }
 
 // Q-251
+func TestShortSleepOfAStayEndsOnTime(t *testing.T) {
+	w, s, d := startLongFlow(t)
+	for _, name := range []string{"one", "two", "three"} {
+		nap := s.beginStay(d, name, 3*time.Millisecond)
+		w.Advance(2 * time.Millisecond)
+		equal(t, nap.Answered(), false)
+		w.Advance(time.Millisecond)
+		w.answered(nap, `timed_out "" true`)
+	}
+}
+
+// Q-251
 func TestStayEnds(t *testing.T) {
 	for name, end := range map[string]func(stepper, delivery){
 		"after its time":       func(s stepper, _ delivery) { s.w.Advance(time.Second + timerSlack) },

@@ -92,6 +92,9 @@ func (s *Step) State(now clock.Instant) (state wire.QueueStepState, timedOut boo
 	return wire.QueueStepStateOpen, false
 }
 
+// Deadline returns when the step times out, which may be clock.Never.
+func (s *Step) Deadline() clock.Instant { return s.deadline }
+
 func (s *Step) jobsEnded() bool { return len(s.jobs) > 0 && int(s.completed+s.failed) == len(s.jobs) }
 
 // Links returns the names that the step has besides its own. The caller must not change them.
