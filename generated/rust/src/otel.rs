@@ -98,29 +98,36 @@ impl Instrumentation for OpenTelemetry {
         span.add_link(sender_of(headers).span().span_context().clone()); // it ignores an invalid context
     }
 
-    fn measure(&self, &Ended { name, route, server, time, messages, error }: &Ended<'_>) {
+    fn measure(&self, &Ended { name, route, server, time, messages, queues, error }: &Ended<'_>) {
         let rule = span_rule(name);
         let counter = rule.counter.filter(|_| messages > 0);
         if time.is_none() && counter.is_none() {
             return;
         }
-        let attributes = [
-            Some(KeyValue::new(attribute::SYSTEM, TELEMETRY_SYSTEM)),
-            Some(KeyValue::new(attribute::OPERATION, name)),
-            rule.operation_type.map(|kind| KeyValue::new(attribute::OPERATION_TYPE, kind)),
-            route.map(|route| self.destination(route)),
-            Some(KeyValue::new(attribute::SERVER_ADDRESS, server.0.to_owned())),
-            server.1.map(|port| KeyValue::new(attribute::SERVER_PORT, port)),
-            error.map(|error| KeyValue::new(attribute::ERROR_TYPE, error)),
-        ];
-        let attributes: Vec<_> = attributes.into_iter().flatten().collect();
+        let attributes = |route: Option<&str>| -> Vec<_> {
+            let all = [
+                Some(KeyValue::new(attribute::SYSTEM, TELEMETRY_SYSTEM)),
+                Some(KeyValue::new(attribute::OPERATION, name)),
+                rule.operation_type.map(|kind| KeyValue::new(attribute::OPERATION_TYPE, kind)),
+                route.map(|route| self.destination(route)),
+                Some(KeyValue::new(attribute::SERVER_ADDRESS, server.0.to_owned())),
+                server.1.map(|port| KeyValue::new(attribute::SERVER_PORT, port)),
+                error.map(|error| KeyValue::new(attribute::ERROR_TYPE, error)),
+            ];
+            all.into_iter().flatten().collect()
+        };
         if let Some(time) = time {
             let is_handler = matches!(name, operation::QUEUE_PROCESS | operation::RPC_PROCESS);
             let histogram = if is_handler { metric::PROCESS_DURATION } else { metric::OPERATION_DURATION };
-            self.histograms[histogram].record(time.as_secs_f64(), &attributes);
+            self.histograms[histogram].record(time.as_secs_f64(), &attributes(route));
         }
-        if let Some(counter) = counter {
-            self.counters[counter].add(messages as u64, &attributes);
+        let Some(counter) = counter.map(|name| &self.counters[name]) else { return };
+        if route.is_none() || queues.is_empty() {
+            counter.add(messages as u64, &attributes(route));
+            return;
+        }
+        for jobs in queues.chunk_by(PartialEq::eq) {
+            counter.add(jobs.len() as u64, &attributes(Some(jobs[0])));
         }
     }
 

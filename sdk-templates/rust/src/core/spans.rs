@@ -88,6 +88,8 @@ pub(crate) struct Ended<'a> {
     /// None for background work.
     pub time: Option<Duration>,
     pub messages: usize,
+    /// The queue of each received job, which counts for that queue and not for the selector in `route`.
+    pub queues: &'a [&'a str],
     pub error: Option<&'static str>,
 }
 
@@ -146,7 +148,22 @@ impl Engine {
         let traced = self.begin_operation(name, route);
         let result = run.instrument(traced.span.clone()).await.map_err(|error| error.named(name, route));
         let messages = count(&traced.span, result.as_ref().ok());
-        self.end_moving(&traced, messages, result.as_ref().err().map(|error| error.code().as_str()));
+        self.end_moving(&traced, messages, &[], result.as_ref().err().map(|error| error.code().as_str()));
+        result
+    }
+
+    /// As [`moving`](Self::moving), for a receive. `queues` returns the queue of each job that the program gets.
+    pub async fn receiving<T>(
+        &self,
+        selector: &str,
+        queues: impl for<'a> FnOnce(&Span, &'a T) -> Vec<&'a str>,
+        run: impl Future<Output = Result<T, Error>>,
+    ) -> Result<T, Error> {
+        let name = operation::QUEUE_RECEIVE;
+        let traced = self.begin_operation(name, selector);
+        let result = run.instrument(traced.span.clone()).await.map_err(|error| error.named(name, selector));
+        let queues = result.as_ref().map_or_default(|received| queues(&traced.span, received));
+        self.end_moving(&traced, queues.len(), &queues, result.as_ref().err().map(|error| error.code().as_str()));
         result
     }
 
@@ -192,10 +209,10 @@ impl Engine {
 
     /// Records the duration and, after a failure, the `error.type`. The span closes when it is dropped.
     pub fn end_span(&self, traced: &Traced, error: Option<&'static str>) {
-        self.end_moving(traced, usize::from(traced.name == operation::QUEUE_PROCESS), error);
+        self.end_moving(traced, usize::from(traced.name == operation::QUEUE_PROCESS), &[], error);
     }
 
-    fn end_moving(&self, traced: &Traced, messages: usize, error: Option<&'static str>) {
+    fn end_moving(&self, traced: &Traced, messages: usize, queues: &[&str], error: Option<&'static str>) {
         let _ = catch_unwind(AssertUnwindSafe(|| {
             if let Some(error) = error {
                 std::iter::once(&traced.span).chain(&traced.outer).for_each(|span| record_error(span, error));
@@ -206,7 +223,7 @@ impl Engine {
             if let Some(instrumentation) = &self.options.instrumentation {
                 let time = traced.began.map(|began| self.clock().now().saturating_sub(began));
                 let (name, route) = (traced.name, traced.route.as_deref());
-                instrumentation.measure(&Ended { name, route, server: self.server(), time, messages, error });
+                instrumentation.measure(&Ended { name, route, server: self.server(), time, messages, queues, error });
             }
         }));
     }

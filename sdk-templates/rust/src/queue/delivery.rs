@@ -15,7 +15,6 @@ use crate::core::session::Session;
 use crate::generated::bounds::SDK_BODY_HELD_BYTES_MAX;
 use crate::generated::defaults::RENEW_FRACTION;
 use crate::generated::errors::Code;
-use crate::generated::names::operation;
 use crate::generated::queue::{
     QueueDelivery, QueueExtendRequest, QueueReadBodyRequest, QueueSettleRequest, QueueTakeReply, QueueTakeRequest,
 };
@@ -97,17 +96,21 @@ pub(crate) async fn take(session: &Arc<Session>, request: &QueueTakeRequest) -> 
         };
         Ok(std::mem::take(&mut unseen.deliveries).into_iter().map(delivery).collect())
     };
-    let count = |span: &Span, taken: Option<&Vec<Delivery>>| {
-        // A consumer's jobs are counted by their handlers.
-        let Some(taken) = taken.filter(|_| !request.settles) else { return 0 };
-        let headers = taken.iter().map(|one| {
-            one.details.headers.iter().flatten().map(|header| (header.key.clone(), header.value.clone())).collect()
-        });
-        session.engine.link_senders(span, headers);
-        taken.len()
-    };
     // The box keeps the futures of callers small.
-    session.engine.moving(operation::QUEUE_RECEIVE, &request.selector, count, Box::pin(run)).await
+    let run = Box::pin(run);
+    session.engine.receiving(&request.selector, |span, taken: &Vec<_>| report(session, request, span, taken), run).await
+}
+
+/// Links the span of a receive to the senders of its jobs, and returns the queue of each job for the metrics.
+fn report<'a>(session: &Session, request: &QueueTakeRequest, span: &Span, taken: &'a [Delivery]) -> Vec<&'a str> {
+    if request.settles {
+        return Vec::new(); // a consumer's jobs are counted by their handlers
+    }
+    let headers = taken.iter().map(|one| {
+        one.details.headers.iter().flatten().map(|header| (header.key.clone(), header.value.clone())).collect()
+    });
+    session.engine.link_senders(span, headers);
+    taken.iter().map(|one| one.reservation.route.as_str()).collect()
 }
 
 fn with_files(reply: QueueTakeReply) -> Vec<(QueueDelivery, Files)> {

@@ -6,11 +6,13 @@ use std::time::Duration;
 use anyhow::Context as _;
 use fitzwire::{
     AcquireOptions, CallOptions, Client, ConnectOptions, ConsumeOptions, HoldOptions, ObserveOptions, QueueMessage,
-    ReadOptions, RetryOptions, SendOptions, ServeOptions, StepOptions, StreamConsumeOptions, StreamEntry, WriteOptions,
-    handler, typed,
+    ReadOptions, ReceiveOptions, RetryOptions, SendOptions, ServeOptions, StepOptions, StreamConsumeOptions,
+    StreamEntry, WriteOptions, handler, typed,
 };
 use futures_util::FutureExt;
-use opentelemetry::metrics::{Histogram, HistogramBuilder, InstrumentProvider, Meter, MeterProvider, SyncInstrument};
+use opentelemetry::metrics::{
+    Counter, Histogram, HistogramBuilder, InstrumentBuilder, InstrumentProvider, Meter, MeterProvider, SyncInstrument,
+};
 use opentelemetry::trace::{SpanKind, Status, TracerProvider};
 use opentelemetry::{InstrumentationScope, KeyValue, global};
 use opentelemetry_sdk::error::OTelSdkResult;
@@ -30,6 +32,7 @@ const CALLS: &str = "rpc://a/b";
 
 static SPANS: Mutex<Vec<SpanData>> = Mutex::new(Vec::new());
 static MEASURED: Mutex<Vec<(String, Vec<KeyValue>)>> = Mutex::new(Vec::new());
+static COUNTED: Mutex<Vec<(String, u64, Vec<KeyValue>)>> = Mutex::new(Vec::new());
 static RENEWED: Notify = Notify::const_new();
 
 /// Collects the spans and the measurements, and signals renewals.
@@ -53,6 +56,10 @@ impl InstrumentProvider for Collector {
     fn f64_histogram(&self, builder: HistogramBuilder<'_, Histogram<f64>>) -> Histogram<f64> {
         Histogram::new(Arc::new(Metric(builder.name.into_owned())))
     }
+
+    fn u64_counter(&self, builder: InstrumentBuilder<'_, Counter<u64>>) -> Counter<u64> {
+        Counter::new(Arc::new(Metric(builder.name.into_owned())))
+    }
 }
 
 impl<S: tracing::Subscriber> Layer<S> for Collector {
@@ -70,6 +77,12 @@ struct Metric(String);
 impl SyncInstrument<f64> for Metric {
     fn measure(&self, _: f64, attributes: &[KeyValue]) {
         MEASURED.lock().unwrap().push((self.0.clone(), attributes.to_vec()));
+    }
+}
+
+impl SyncInstrument<u64> for Metric {
+    fn measure(&self, count: u64, attributes: &[KeyValue]) {
+        COUNTED.lock().unwrap().push((self.0.clone(), count, attributes.to_vec()));
     }
 }
 
@@ -228,6 +241,41 @@ async fn hooks_nest_in_their_order_around_the_tries_of_a_step_and_the_log_of_a_f
         let runs = measured.iter().filter(|(name, _)| name == "messaging.process.duration");
         let queues: Vec<_> = runs.map(|(_, attributes)| value(attributes, "messaging.destination.name")).collect();
         assert_eq!(queues, [JOBS; 2]);
+    })
+    .await;
+}
+
+/// Receives three jobs of two queues with a selector, and returns the queue under which each was counted.
+async fn count_received_jobs(client: &Client) -> Vec<String> {
+    for queue in [JOBS, "queue://a/b/d", JOBS] {
+        client.queue().send(queue, "", SendOptions::default()).await.unwrap();
+    }
+    let mut received = Vec::new();
+    while received.len() < 3 {
+        received.extend(client.queue().receive("queue://a/b/*", ReceiveOptions::default().count(3)).await.unwrap());
+    }
+    let mut queues = Vec::new();
+    for (name, count, attributes) in COUNTED.lock().unwrap().iter() {
+        if name == "messaging.client.consumed.messages" {
+            queues.extend((0..*count).map(|_| value(attributes, "messaging.destination.name")));
+        }
+    }
+    queues.sort();
+    queues
+}
+
+#[tokio::test]
+async fn received_jobs_count_for_their_queues_and_not_for_the_selector() {
+    traced(ConnectOptions::new(), async |client| {
+        assert_eq!(count_received_jobs(client).await, [JOBS, JOBS, "queue://a/b/d"]);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn received_jobs_count_without_a_queue_if_the_route_is_left_out() {
+    traced(ConnectOptions::new().omit_route_in_span_names(true), async |client| {
+        assert_eq!(count_received_jobs(client).await, [""; 3]);
     })
     .await;
 }
