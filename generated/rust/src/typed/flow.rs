@@ -3,6 +3,7 @@
 //! The public API of a flow's scope, which gives its values their types.
 
 use std::fmt::{self, Display};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
@@ -75,7 +76,8 @@ impl QueueMessage {
     ///
     /// Before any code runs: `config.invalid` for a message of `receive` or a second flow.
     pub async fn flow<T, E: From<Error>>(&self, code: impl AsyncFnOnce(&Flow) -> Result<T, E>) -> Result<T, E> {
-        let flow = Flow { scope: Box::pin(Scope::open(self)).await?, encode_body: self.encode_body.clone() };
+        let scope = Arc::new(Box::pin(Scope::open(self)).await?);
+        let flow = Flow { scope, encode_body: self.encode_body.clone(), shield: false, shielded: OnceLock::new() };
         flow.scope.run(Box::pin(code(&flow))).await
     }
 }
@@ -105,8 +107,12 @@ impl QueueMessage {
 /// A value has at most 16 MiB (`queue_value_bytes_max`). One above 16 KiB (`queue_result_bytes_max`) travels as a
 /// file that every later run fetches again.
 pub struct Flow {
-    scope: Scope,
+    scope: Arc<Scope>,
     encode_body: Option<EncodeBody>,
+    /// A graceful cancel spares the steps, sends and waits that are made through this value.
+    shield: bool,
+    /// What [`shielded`](Self::shielded) lends. Its first call makes it.
+    shielded: OnceLock<Box<Self>>,
 }
 
 impl fmt::Debug for Flow {
@@ -200,7 +206,7 @@ impl Flow {
         F: Future<Output = Result<R, Error>>,
     {
         let name = name.as_ref();
-        Ended::or_pending(self.scope.attend(|number| Box::pin(self.scope.send(number, name, run)))).await;
+        Ended::or_pending(self.scope.attend(|number| Box::pin(self.scope.send(number, name, run, self.shield)))).await;
     }
 
     /// Returns the next [signal](crate::QueueClient::signal) with a name, or after a [`send`](Self::send) with that
@@ -333,15 +339,16 @@ impl Flow {
     ///
     /// A graceful cancel drops the functions of running steps, and ends the current or next step, send or wait. That
     /// call does not return. Instead, the code inside the nearest `cancellable` is dropped, and later calls run
-    /// normally. A step with the option [`shield`](StepOptions::shield) is never cancelled, and finishes first.
+    /// normally. A step with the option [`shield`](StepOptions::shield) is never cancelled, and finishes first. Make
+    /// the calls of the clean-up on the [`shielded`](Self::shielded) flow, because the cancel may arrive only then.
     ///
     /// ```no_run
-    /// # use fitzwire::{Flow, StepOptions};
+    /// # use fitzwire::Flow;
     /// # async fn think() -> std::io::Result<()> { Ok(()) }
     /// # async fn close() -> std::io::Result<()> { Ok(()) }
     /// # async fn agent(flow: &Flow) -> anyhow::Result<()> {
     /// let outcome = flow.cancellable(flow.step("think", think)).await;
-    /// flow.step_with("close", close, StepOptions::default().shield(true)).await?;
+    /// flow.shielded().step("close", close).await?;
     /// outcome??;
     /// # Ok(()) }
     /// ```
@@ -352,6 +359,36 @@ impl Flow {
     /// handler succeeds or fails with this error.
     pub async fn cancellable<T>(&self, code: impl Future<Output = T>) -> Result<T, FlowCancelled> {
         self.scope.cancellable(code).await
+    }
+
+    /// Returns the same flow, with steps, sends and waits that a graceful cancel does not end. It does not cancel the
+    /// children of those sends either. The cancel reaches the next call without a shield, and if there is none, the job
+    /// completes. This sends nothing, and works inside and after [`cancellable`](Self::cancellable).
+    ///
+    /// A shielded wait still ends if the cancel ends a call that runs concurrently, because no clean-up could begin
+    /// during the wait.
+    ///
+    /// ```no_run
+    /// # use std::time::Duration;
+    /// # async fn think() -> std::io::Result<()> { Ok(()) }
+    /// # async fn flush() -> std::io::Result<()> { Ok(()) }
+    /// # async fn agent(flow: &fitzwire::Flow) -> anyhow::Result<()> {
+    /// let outcome = flow.cancellable(flow.step("think", think)).await;
+    /// let safe = flow.shielded();
+    /// safe.step("flush", flush).await?;
+    /// safe.wait::<()>("flushed", Some(Duration::from_secs(60))).await;
+    /// outcome??;
+    /// # Ok(()) }
+    /// ```
+    #[must_use]
+    pub fn shielded(&self) -> &Self {
+        if self.shield {
+            return self;
+        }
+        self.shielded.get_or_init(|| {
+            let (scope, encode_body) = (Arc::clone(&self.scope), self.encode_body.clone());
+            Box::new(Self { scope, encode_body, shield: true, shielded: OnceLock::new() })
+        })
     }
 
     /// Returns the children of the last [`send`](Self::send) with a name, in the order of sending, with their states
@@ -401,10 +438,11 @@ impl Flow {
         &self,
         name: &str,
         run: impl FnMut() -> F,
-        options: StepOptions,
+        mut options: StepOptions,
         encode: Encode<'_, T>,
         decode: Decode<'_, T>,
     ) -> Result<T, StepFailed> {
+        options.shield |= self.shield;
         Ended::or_pending(Box::pin(async {
             match self.scope.attend(|number| Box::pin(self.scope.step(number, name, run, encode, options))).await? {
                 Ok(stored) => self.decoded(step_subject(&stored.step), decode(&stored.value)).map(Ok),
@@ -427,7 +465,7 @@ impl Flow {
 
     async fn wait_as<T>(&self, name: &str, limit: Limit, decode: Decode<'_, T>) -> Option<FlowSignal<T>> {
         Ended::or_pending(Box::pin(async {
-            let Some(stored) = self.scope.wait(name, limit).await? else { return Ok(None) };
+            let Some(stored) = self.scope.wait(name, limit, self.shield).await? else { return Ok(None) };
             let value = self.decoded(step_subject(&stored.step), decode(&stored.value))?;
             Ok(Some(FlowSignal { name: name.to_owned(), value }))
         }))
@@ -436,7 +474,7 @@ impl Flow {
 
     async fn first_as<T>(&self, names: Vec<String>, limit: Limit, decode: Decode<'_, T>) -> Option<FlowSignal<T>> {
         Ended::or_pending(Box::pin(async {
-            let Some((index, stored)) = self.scope.first(&names, limit).await? else { return Ok(None) };
+            let Some((index, stored)) = self.scope.first(&names, limit, self.shield).await? else { return Ok(None) };
             let value = self.decoded(step_subject(&stored.step), decode(&stored.value))?;
             Ok(Some(FlowSignal { name: names[index].clone(), value }))
         }))

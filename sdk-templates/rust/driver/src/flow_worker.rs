@@ -148,6 +148,7 @@ impl<'a> Run<'a> {
     /// Makes a call of the scope, and returns its entry.
     async fn call(self, op: &'a Value, trace: &'a Trace) -> Result<Option<String>, Failure> {
         let flow = self.flow.ok_or("the op is outside a flow")?;
+        let flow = if op["via_shielded"] == true { flow.shielded() } else { flow };
         let (name, timeout) = (text(&op["name"]), time(&op["timeout_ms"]));
         let until = time(&op["until_ms"]).map(|since| UNIX_EPOCH + since);
         match text(&op["op"]) {

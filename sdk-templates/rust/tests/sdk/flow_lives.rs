@@ -70,6 +70,83 @@ async fn a_cancel_passes_a_fallback_and_reaches_only_the_nearest_cancellable() {
     .await;
 }
 
+/// Q-262. The sleep makes a second run replay all of it.
+#[tokio::test]
+async fn shielded_calls_outlast_a_cancel_inside_and_after_a_cancellable() {
+    static BEGUN: Notify = Notify::const_new();
+    static CANCELLED: Notify = Notify::const_new();
+    with_client(ConnectOptions::new(), &[], async |client| {
+        let agent = handler(async |job: QueueMessage| {
+            job.flow(async |flow| {
+                let safe = flow.shielded();
+                let save = || async {
+                    BEGUN.notify_one();
+                    CANCELLED.notified().await;
+                    value(1).await
+                };
+                let work = async {
+                    safe.step("save", save).await?;
+                    safe.shielded().sleep("settle", Duration::from_millis(20)).await;
+                    safe.step("index", || value(2)).await?;
+                    flow.step("think", || value(3)).await
+                };
+                let cancelled = safe.cancellable(work).await.unwrap_err();
+                safe.step("close", || value(cancelled.step().to_owned())).await?;
+                safe.wait::<()>("closed", None).await;
+                anyhow::Ok(())
+            })
+            .await
+        });
+        let _consumer = consume(client, agent).await;
+        let id = send(client, "").await;
+        BEGUN.notified().await;
+        cancel(client, id).await;
+        CANCELLED.notify_one();
+        suspended_at(client, id, "closed").await;
+        let stored = ["save=1", "settle=", "index=2", "think=", r#"close="think""#, "closed="];
+        assert_eq!(steps(client, id).await, stored);
+        client.queue().signal(JOBS, id, "closed", "", QueueSignalOptions::default()).await.unwrap();
+        assert_eq!(finished(client, id).await.state, QueueJobState::Cancelled);
+    })
+    .await;
+}
+
+/// Q-262. The cancel does not drop the wait, because that has a `cancellable` of its own. Later runs repeat its failure,
+/// also once its signal has come.
+#[tokio::test]
+async fn a_shielded_wait_fails_when_a_concurrent_call_is_cancelled() {
+    static BEGUN: Notify = Notify::const_new();
+    static SEEN: Mutex<Vec<[Option<String>; 2]>> = Mutex::new(Vec::new());
+    with_client(ConnectOptions::new(), &[], async |client| {
+        let agent = handler(async |job: QueueMessage| {
+            job.flow(async |flow| {
+                let safe = flow.shielded();
+                let think = flow.cancellable(flow.step("think", || hang(&BEGUN)));
+                let (thought, approved) = tokio::join!(think, flow.cancellable(safe.wait::<()>("approval", None)));
+                let cancelled = [thought.err(), approved.err()].map(|error| Some(error?.step().to_owned()));
+                SEEN.lock().unwrap().push(cancelled);
+                safe.wait::<()>("flushed", None).await;
+                safe.wait::<()>("closed", None).await;
+                anyhow::Ok(())
+            })
+            .await
+        });
+        let _consumer = consume(client, agent).await;
+        let id = send(client, "").await;
+        let signal = async |name| client.queue().signal(JOBS, id, name, "", QueueSignalOptions::default()).await;
+        BEGUN.notified().await;
+        cancel(client, id).await;
+        suspended_at(client, id, "flushed").await;
+        signal("flushed").await.unwrap();
+        suspended_at(client, id, "closed").await;
+        signal("approval").await.unwrap();
+        signal("closed").await.unwrap();
+        assert_eq!(finished(client, id).await.state, QueueJobState::Cancelled);
+        assert_eq!(*SEEN.lock().unwrap(), vec![["think", "approval"].map(|step| Some(step.to_owned())); 3]);
+    })
+    .await;
+}
+
 /// Q-253.
 #[tokio::test]
 async fn a_wrapped_cancellation_ends_its_job_and_nothing_is_logged() {

@@ -8,7 +8,7 @@ use std::pin::pin;
 use std::task::Poll;
 use std::time::Duration;
 
-use super::journal::Side;
+use super::journal::{Begun, Side};
 use super::names::{Names, check_name};
 use super::order::{Place, Write};
 use super::running::Progress;
@@ -295,14 +295,15 @@ impl<'a> Call<'a> {
         }
         self.act().await?;
         if let Some(entry) = &self.entry {
-            self.scope.update(|state| state.journal.begun.insert(self.number, (self.step.clone(), entry.clone())));
+            let begun = Begun { step: self.step.clone(), entry: entry.clone(), shield: self.shield };
+            self.scope.update(|state| state.journal.begun.insert(self.number, begun));
         }
         self.read_before_function().await
     }
 
     /// Reads the call's step after its function, and sends its entry.
     pub async fn read(&self) -> Result<Option<QueueStep>, Ended> {
-        self.scope.read(&self.step, self.entry.as_ref()).await
+        self.scope.read(&self.step, self.entry.as_ref(), self.shield).await
     }
 
     /// After a failure or a cancellation the call's function may be an undo, so the calls that were running then return

@@ -46,6 +46,14 @@ struct Unreached {
     late: Duration,
 }
 
+/// What a new session must send again for a call whose function has begun.
+#[derive(Clone)]
+pub(super) struct Begun {
+    pub step: String,
+    pub entry: QueueStepCall,
+    pub shield: bool,
+}
+
 #[derive(Default)]
 pub(super) struct Journal {
     unreached: BTreeMap<Key, Unreached>,
@@ -64,8 +72,8 @@ pub(super) struct Journal {
     pub patience: Duration,
     /// Counts the entries that were reached and the results that were returned.
     pub progress: u64,
-    /// The steps and entries of the calls whose functions have begun, by their numbers.
-    pub begun: BTreeMap<usize, (String, QueueStepCall)>,
+    /// The calls whose functions have begun, by their numbers.
+    pub begun: BTreeMap<usize, Begun>,
 }
 
 impl Journal {

@@ -40,10 +40,19 @@ impl Scope {
         }
     }
 
-    /// Reads a step whose function is not about to begin, so a graceful cancel does not concern this request.
-    pub(super) async fn read(&self, step: &str, entry: Option<&QueueStepCall>) -> Result<Option<QueueStep>, Ended> {
-        let reply = self.ask_step(step, entry, true, false).await;
-        Ok(reply.map_err(|error| self.fail_read(Some(step), error))?.steps.pop())
+    /// Reads a step to learn whether a send has given it children. The broker stores `shield` for them.
+    pub(super) async fn read(
+        &self,
+        step: &str,
+        entry: Option<&QueueStepCall>,
+        shield: bool,
+    ) -> Result<Option<QueueStep>, Ended> {
+        match self.ask_step(step, entry, shield, false).await {
+            Ok(mut reply) => Ok(reply.steps.pop()),
+            // A graceful cancel rejects only the read of a step that has neither jobs nor a result.
+            Err(error) if error.code() == Code::QueueJobCancelled => Ok(None),
+            Err(error) => Err(self.fail_read(Some(step), error)),
+        }
     }
 
     /// Reads one step, which also checks that there is room for it and records an entry.

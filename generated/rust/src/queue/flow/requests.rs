@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use super::journal::Begun;
 use super::scope::Scope;
 use crate::base::error::Error;
 use crate::base::operation::Operation;
@@ -42,9 +43,9 @@ impl Scope {
             if !session.can(FLOW_JOURNAL) {
                 continue;
             }
-            for (step, entry) in self.view(|state| state.journal.begun.clone()).into_values() {
+            for Begun { step, entry, shield } in self.view(|state| state.journal.begun.clone()).into_values() {
                 // The request that stores the function's result carries the entry again, and meets any lasting error.
-                let _ = self.ask_step(&step, Some(&entry), true, false).await;
+                let _ = self.ask_step(&step, Some(&entry), shield, false).await;
             }
         }
     }

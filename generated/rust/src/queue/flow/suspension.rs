@@ -89,8 +89,8 @@ impl Scope {
     ) -> Result<Option<QueueAwaitStepReply>, Error> {
         let send = async {
             let ask = |has_journal| {
-                let call = entry.filter(|_| has_journal).cloned();
-                self.await_or_stay(QueueAwaitStepRequest { call, ..request.clone() })
+                let (call, shield) = (entry.filter(|_| has_journal).cloned(), request.shield.filter(|_| has_journal));
+                self.await_or_stay(QueueAwaitStepRequest { call, shield, ..request.clone() })
             };
             let reply = self.with_journal(ask).await?;
             Ok((reply.state != QueueAwaitState::Suspended).then_some(reply))

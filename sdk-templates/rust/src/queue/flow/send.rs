@@ -19,15 +19,17 @@ impl Scope {
         number: usize,
         name: &str,
         run: impl FnOnce(QueueParent) -> F,
+        shield: bool,
     ) -> Result<(), Ended> {
         let mut call = Call::begin(self, number, name, Names::begin_send, Kind::Plain)?;
+        call.shield = shield;
         if self.listed.get(&incomplete_mark(&call.step)).is_some_and(|(_, mark)| mark.failure.is_some()) {
             return Err(self.reject(Some(&call.step), FLOW_SENT_IN_PART_MESSAGE));
         }
         if self.replay_send(&mut call).await? {
             return Ok(());
         }
-        if self.is_cancelling() {
+        if !shield && self.is_cancelling() {
             return Err(call.cancel().await);
         }
         let parent = QueueParent::new(self.route(), self.job.reservation.id, &call.step);

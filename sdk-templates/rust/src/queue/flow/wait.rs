@@ -1,4 +1,4 @@
-//! Waits for one step, or for the first of several.
+//! Waits for one step, or for the first of several.
 
 use std::time::{Duration, SystemTime};
 
@@ -6,10 +6,11 @@ use super::cancel::{FlowCancelled, is_cancelled};
 use super::journal::Side;
 use super::names::Names;
 use super::order::Place;
-use super::scope::{Ended, Scope};
+use super::scope::{Ended, Scope, State};
 use super::send::has_children;
 use super::step::Stored;
 use super::suspension::suspended_at;
+use crate::core::method::unless_zero;
 use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
 use crate::generated::errors::Code;
 use crate::generated::names::operation::QUEUE_AWAIT_STEP;
@@ -47,16 +48,16 @@ impl Drop for Waiting<'_> {
 
 impl Scope {
     /// Returns a step's value, or None after its timeout.
-    pub async fn wait(&self, name: &str, limit: Limit) -> Result<Option<Stored>, Ended> {
+    pub async fn wait(&self, name: &str, limit: Limit, shield: bool) -> Result<Option<Stored>, Ended> {
         self.admit(name, |names| self.has_entry(&names.next_awaited(name), Side::Wait))?;
         let step = self.step_of(name, Names::begin_wait)?;
         let (waiting, entry) = (self.begin_waiting(&step), self.enter(&step, Side::Wait));
-        let waited = self.await_step(waiting.number, step.clone(), limit, None, Some(&entry)).await?;
+        let waited = self.await_step(waiting.number, step.clone(), limit, shield, None, Some(&entry)).await?;
         self.end_wait(waiting.number, &step, waited).await
     }
 
     /// Returns the index of the name whose step is done first with that step's value, or None after the timeout.
-    pub async fn first(&self, names: &[String], limit: Limit) -> Result<Option<(usize, Stored)>, Ended> {
+    pub async fn first(&self, names: &[String], limit: Limit, shield: bool) -> Result<Option<(usize, Stored)>, Ended> {
         let own = format!("first:{}", names.iter().min().map_or("", String::as_str));
         self.admit(&own, |names| self.has_entry(&names.next(&own), Side::Wait))?;
         if names.is_empty() {
@@ -68,13 +69,13 @@ impl Scope {
             any.push(self.step_of(name, Names::peek_wait)?);
         }
         let (waiting, entry) = (self.begin_waiting(&step), self.enter(&step, Side::Wait));
-        let waited = match self.await_step(waiting.number, step.clone(), limit, Some(any.clone()), Some(&entry)).await?
-        {
+        let decided = self.await_step(waiting.number, step.clone(), limit, shield, Some(any.clone()), Some(&entry));
+        let waited = match decided.await? {
             Ok(Some(winner)) => {
                 let index = any.iter().position(|step| step.as_bytes() == winner.value);
                 let index = index.ok_or_else(|| self.reject(Some(&winner.step), FLOW_OTHER_KIND_MESSAGE))?;
                 let step = self.step_of(&names[index], Names::begin_wait)?;
-                let waited = self.await_step(waiting.number, step, Limit::Timeout(None), None, None).await?;
+                let waited = self.await_step(waiting.number, step, Limit::Timeout(None), shield, None, None).await?;
                 waited.map(|stored| stored.map(|stored| (index, stored)))
             }
             other => other.map(|_| None),
@@ -104,6 +105,7 @@ impl Scope {
         number: usize,
         step: String,
         limit: Limit,
+        shield: bool,
         any: Option<Vec<String>>,
         entry: Option<&QueueStepCall>,
     ) -> Result<Waited<Stored>, Ended> {
@@ -112,12 +114,21 @@ impl Scope {
         let is_replayed = listed.is_some_and(|listed| {
             listed.closed == Some(true) || listed.state == QueueStepState::Done && listed.wait_call.is_some()
         });
+        // The broker does not cancel a shielded wait, so one that is older than the clean-up ends here. It stores no
+        // entry, and therefore ends here in later runs too, whatever its step has got since.
+        let may_yield = shield && entry.is_some() && !self.has_entry(&step, Side::Wait);
+        let yields = |state: &State| may_yield && number < state.begun_before_clean_up;
         if entry.is_some() && !is_replayed {
-            self.await_journal(number, &step).await;
+            tokio::select! {
+                biased;
+                () = self.await_journal(number, &step) => {}
+                () = self.until(yields), if may_yield => {}
+            }
         }
         self.hold_back(&step, LAST).await?;
         self.turn(Place { position: LAST, call: number }, Some(&step)).await;
         let value = match listed {
+            _ if self.view(yields) => Err(FlowCancelled::new(&step)),
             Some(listed) if is_cancelled(listed) => Err(FlowCancelled::new(&step)),
             Some(listed) if listed.failure.is_some() => return Err(self.reject(Some(&step), FLOW_OTHER_KIND_MESSAGE)),
             Some(listed) if listed.closed == Some(true) => match listed.file() {
@@ -126,7 +137,8 @@ impl Scope {
             },
             _ => {
                 self.act_on(self.view(|state| state.failures_before_wait(number))).await?;
-                let request = QueueAwaitStepRequest { any, reset_attempts: Some(true), ..request };
+                let shield = unless_zero(shield);
+                let request = QueueAwaitStepRequest { any, shield, reset_attempts: Some(true), ..request };
                 self.send_wait(&step, request, entry).await?
             }
         };
@@ -142,7 +154,7 @@ impl Scope {
         let _traffic = self.traffic.begin();
         // Nothing would end a wait for a send that was dropped before it had sent its children.
         let was_dropped = self.view(|state| state.cancelled.contains(step));
-        if was_dropped && !self.read(step, None).await?.as_ref().is_some_and(has_children) {
+        if was_dropped && !self.read(step, None, request.shield.is_some()).await?.as_ref().is_some_and(has_children) {
             return Err(self.reject(Some(step), FLOW_OTHER_KIND_MESSAGE));
         }
         let run = Box::pin(self.send_await(step, request, entry));
