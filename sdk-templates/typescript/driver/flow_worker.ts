@@ -23,6 +23,7 @@ interface Op {
   readonly until_ms?: number;
   readonly rethrow?: boolean;
   readonly stubborn?: boolean;
+  readonly via_shielded?: boolean;
   readonly allow_failure?: boolean;
   readonly forget_parent?: boolean;
   readonly one_by_one?: boolean;
@@ -68,6 +69,10 @@ class Run {
   get #flow(): Flow {
     if (this.#scope === undefined) throw new Error('the program has opened no flow');
     return this.#scope;
+  }
+
+  #flowOf(op: Op): Flow {
+    return op.via_shielded ? this.#flow.shielded() : this.#flow;
   }
 
   async ask(question: object, signal?: AbortSignal): Promise<Answer> {
@@ -122,18 +127,20 @@ class Run {
         return await this.ops(op.body, trace);
       case 'removed':
         return this.#flow.removed(name);
-      case 'sleep':
-        return await (until ? this.#flow.sleepUntil(name, until) : this.#flow.sleep(name, timeoutMs ?? 0));
+      case 'sleep': {
+        const flow = this.#flowOf(op);
+        return await (until ? flow.sleepUntil(name, until) : flow.sleep(name, timeoutMs ?? 0));
+      }
       case 'wait': {
-        const signal = await this.#flow.wait(name, { timeoutMs, until });
+        const signal = await this.#flowOf(op).wait(name, { timeoutMs, until });
         return void trace.push(signal ? `${name}=${signal.value ?? ''}` : `${name} timed out`);
       }
       case 'first': {
-        const signal = await this.#flow.first(op.names ?? [], { timeoutMs, until });
+        const signal = await this.#flowOf(op).first(op.names ?? [], { timeoutMs, until });
         return void trace.push(signal ? `${signal.name}=${signal.value ?? ''}` : 'first timed out');
       }
       case 'send':
-        return await this.#flow.send(name, async (parent) => {
+        return await this.#flowOf(op).send(name, async (parent) => {
           if (op.forget_parent) return;
           const entries = (op.children ?? []).map((body) => ({ body }));
           const options = { parent, allowFailure: op.allow_failure };
@@ -155,7 +162,7 @@ class Run {
       if (error !== undefined) throw final ? new FinalError(error) : new Error(error);
       return value;
     };
-    return await this.#flow.step(name, work, parseStepOptions({ ...op }));
+    return await this.#flowOf(op).step(name, work, parseStepOptions({ ...op }));
   }
 
   async #try(op: Op, trace: string[]): Promise<void> {

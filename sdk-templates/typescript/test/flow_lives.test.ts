@@ -39,6 +39,30 @@ test('FlowCancelled passes a catch of StepFailed, and completes the job without 
   assert.equal((await jobs.get(route, id)).state, 'cancelled');
 });
 
+test('a shielded view outlasts a cancel, and shares the names and patches of its flow', async (t) => {
+  const { run, route, id, steps } = await shop(t);
+  const seen: unknown[] = [];
+  await run(async (flow) => {
+    const safe = flow.shielded();
+    seen.push(await flow.patched('close'), await safe.patched('close'), await flow.step('close', () => 1));
+    await jobs.cancel(route, id, { graceful: true });
+    seen.push(await safe.step('close', () => 2, { shield: false }));
+    await safe.sleep('pause', 0);
+    seen.push(await steps(), await flow.step('bill', () => 3).catch((error) => error instanceof FlowCancelled));
+  });
+  assert.deepEqual(seen, [true, true, 1, 2, ['patch:close', 'close', 'close#2', 'pause'], true]);
+});
+
+test('a shielded view that is used after its scope has ended runs nothing', async (t) => {
+  const { handle, reports, steps } = await shop(t);
+  await handle(async (job) => {
+    const safe = await job.flow((flow) => flow.shielded());
+    void safe.step('late', () => assert.fail('the function has run'));
+  });
+  assert.match(String(reports[0]?.error), /step "late" has not run/);
+  assert.deepEqual(await steps(), []);
+});
+
 test('a typed handler that catches FlowCancelled needs no result', async () => {
   const orders = typedQueue(operator, newRoute(), z.string(), z.number());
   const consumer = await orders.consume((_, job) =>

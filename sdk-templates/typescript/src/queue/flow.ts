@@ -1,4 +1,4 @@
-// The calls of a flow's scope (Q-170 to Q-178, Q-234, Q-253 to Q-256).
+// The calls of a flow's scope (Q-170 to Q-178, Q-234, Q-253 to Q-256, Q-262).
 
 import { codeOf, failure, invalid } from '../base/failures.js';
 import { quote } from '../base/logging.js';
@@ -69,22 +69,43 @@ type Produce<T> = (read: QueueStepsReply) => Promise<Tried<T>>;
  * `payload.invalid`.
  *
  * After a graceful cancel of the job, the steps and waits in progress, or else the next one, reject with
- * `FlowCancelled`. Later calls run normally, so a `finally` can clean up.
+ * `FlowCancelled`. Later calls run normally, so a `finally` can clean up. Its calls should use `shielded`, because a
+ * cancel can also arrive while they run.
  */
 export class Flow {
   readonly #run: FlowRun;
   readonly #names: FlowNames;
   readonly #order: ResultOrder;
   readonly #results: FlowResults;
-  readonly #patches: Map<string, Promise<unknown>> = new Map(); // their answers
+  readonly #patches: Map<string, Promise<unknown>>; // their answers
+  readonly #shield: boolean; // it is a view that `shielded` has returned
   #unjournaled: string[] | undefined; // the listed steps that show progress without an entry, until they are taken
 
   /** @internal */
-  constructor(run: FlowRun) {
+  constructor(run: FlowRun, origin?: Flow) {
     this.#run = run;
     this.#names = run.names;
-    this.#order = new ResultOrder(run.journal);
-    this.#results = new FlowResults(run.engine, run.message);
+    this.#order = origin ? origin.#order : new ResultOrder(run.journal);
+    this.#results = origin ? origin.#results : new FlowResults(run.engine, run.message);
+    this.#patches = origin ? origin.#patches : new Map();
+    this.#shield = origin !== undefined;
+  }
+
+  /**
+   * Returns a view of this flow whose steps, sends, waits and sleeps a graceful cancel does not interrupt. The children
+   * that it sends are not cancelled either. Its other calls work as on the flow itself, and both count the same names.
+   * Use it for a clean-up that also runs when the flow succeeds or fails:
+   *
+   *     } finally {
+   *       const safe = flow.shielded();
+   *       await safe.step('close', () => sandbox.close());
+   *       await safe.wait('closed');
+   *     }
+   *
+   * Its wait still rejects when a concurrent call rejects with `FlowCancelled`, so that the clean-up can begin.
+   */
+  shielded(): Flow {
+    return new Flow(this.#run, this);
   }
 
   /**
@@ -130,7 +151,8 @@ export class Flow {
     return this.#run.call(String(name), async (call) => {
       checkFunction(fn);
       checkFlowOptions(options, stepOptionNames);
-      const settings = { ...checkStepOptions(options), type: options.type };
+      const checked = checkStepOptions(options);
+      const settings = { ...checked, shield: checked.shield || this.#shield, type: options.type };
       if (typeof (options.added ?? false) !== 'boolean') throw invalid('added must be true or false');
       if (typeof (options.shield ?? false) !== 'boolean') throw invalid('shield must be true or false');
       const step = this.#names.step(name);
@@ -309,7 +331,7 @@ export class Flow {
       const entry = run.enter(name, step, 'call');
       const listed = run.store.listed.get(step);
       const known = listed !== undefined && (listed.closed || listed.jobs > 0);
-      const read = known ? { steps: [listed] } : await run.preparation(call, step, entry, false)();
+      const read = known ? { steps: [listed] } : await run.preparation(call, step, entry, this.#shield)();
       if (read === undefined) return await this.#failAnew(call, step, cancelledFailure());
       const [found] = read.steps;
       const cancelled = found?.cancelled && found.jobs === 0 ? storedCancellation(found) : undefined;
@@ -441,7 +463,7 @@ export class Flow {
     const { route, id: messageId, delivery } = run.message;
     const request = { route, messageId, token: delivery.token, name, any, resetAttempts: true };
     try {
-      return await run.waits.send({ ...request, ...deadline, call: entry?.call });
+      return await run.waits.send({ ...request, ...deadline, call: entry?.call, shield: this.#shield || undefined });
     } catch (error) {
       if (codeOf(error) !== 'queue.job_cancelled') throw error;
       run.cancellation.request();
