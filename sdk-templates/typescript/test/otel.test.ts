@@ -115,6 +115,23 @@ test('four jobs are eight spans, and their metrics name the queue', async (t) =>
   assert.doesNotMatch(JSON.stringify(recorded), /message\.id/);
 });
 
+test('jobs that a wildcard has received count for their own queues', async (t) => {
+  const collector = new Collector();
+  metrics.setGlobalMeterProvider(new MeterProvider({ readers: [collector] }));
+  t.after(() => metrics.disable());
+  await using client = await connect(url, { hooks: openTelemetry() });
+  const [mail, print] = ['queue://otel/wild/mail', 'queue://otel/wild/print'];
+  for (const route of [mail, mail, print]) await queue(client).send(route, '');
+  assert.equal((await queue(client).receive('queue://otel/wild/*', { count: 3 })).length, 3);
+  const recorded = (await collector.collect()).resourceMetrics.scopeMetrics.flatMap((scope) => scope.metrics);
+  const consumed = recorded.find(({ descriptor }) => descriptor.name === 'messaging.client.consumed.messages');
+  const counts = consumed?.dataPoints.map(({ attributes, value }) => [attributes['messaging.destination.name'], value]);
+  assert.deepEqual(counts?.sort(), [
+    [mail, 2],
+    [print, 1],
+  ]);
+});
+
 test('omitRouteInSpanNames leaves the route in the attributes of spans only', async (t) => {
   const collector = new Collector();
   metrics.setGlobalMeterProvider(new MeterProvider({ readers: [collector] }));
