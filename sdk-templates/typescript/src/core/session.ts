@@ -1,5 +1,5 @@
 import { Deferred, onAbort } from '../base/clock.js';
-import { type Codec, concat, encodeRecord, splitRecords } from '../base/codec.js';
+import { type Codec, concat, encodeRecord, recordHeader, splitRecords } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
 import {
   changed,
@@ -307,7 +307,7 @@ export class Session implements Receiver {
   #send(call: Call): void {
     const { op, value, waitMs } = call.request;
     const label = ++this.#labels;
-    const message = concat([record(correlate, { id: BigInt(label) }), encodeRecord(op.type, value)]);
+    const message = concat([record(correlate, { id: BigInt(label) }), recordHeader(op.type, value), value]);
     const obstacle = this.#obstacle(message);
     if (obstacle !== undefined) {
       this.#vacate(call);

@@ -151,8 +151,8 @@ export class Flow {
     return this.#run.call(String(name), async (call) => {
       checkFunction(fn);
       checkFlowOptions(options, stepOptionNames);
-      const checked = checkStepOptions(options);
-      const settings = { ...checked, shield: checked.shield || this.#shield, type: options.type };
+      const { attempts, timeoutMs, added, shield } = checkStepOptions(options);
+      const settings = { attempts, timeoutMs, added, shield: shield || this.#shield, type: options.type };
       if (typeof (options.added ?? false) !== 'boolean') throw invalid('added must be true or false');
       if (typeof (options.shield ?? false) !== 'boolean') throw invalid('shield must be true or false');
       const step = this.#names.step(name);
@@ -461,9 +461,10 @@ export class Flow {
     await run.failures.store(() => run.check());
     run.check();
     const { route, id: messageId, delivery } = run.message;
-    const request = { route, messageId, token: delivery.token, name, any, resetAttempts: true };
+    const [token, call, shield] = [delivery.token, entry?.call, this.#shield || undefined];
+    const request = { route, messageId, token, name, any, resetAttempts: true, call, shield, ...deadline };
     try {
-      return await run.waits.send({ ...request, ...deadline, call: entry?.call, shield: this.#shield || undefined });
+      return await run.waits.send(request);
     } catch (error) {
       if (codeOf(error) !== 'queue.job_cancelled') throw error;
       run.cancellation.request();
@@ -503,10 +504,11 @@ function checkFlowOptions<T extends object, K extends keyof T & string>(
 ): void {
   const plain = typeof options === 'object' && options !== null && !('~standard' in options || 'decode' in options);
   const names: readonly string[] = known;
-  const advice = names.length > 0 ? `Valid options: ${names.join(', ')}` : 'This call takes no options';
-  if (!plain) throw invalid(names.length > 0 ? 'options must be an object, such as { type }' : advice);
+  const advice = (): string => (names.length > 0 ? `Valid options: ${names.join(', ')}` : 'This call takes no options');
+  if (!plain) throw invalid(names.length > 0 ? 'options must be an object, such as { type }' : advice());
   for (const name in options) {
-    if (!names.includes(name) && options[name] !== undefined) throw invalid(`unknown option ${quote(name)}. ${advice}`);
+    if (names.includes(name) || options[name] === undefined) continue;
+    throw invalid(`unknown option ${quote(name)}. ${advice()}`);
   }
 }
 
