@@ -4,6 +4,8 @@ import { Deferred, orAbort, sleep } from '../src/base/clock.js';
 
 /** A proxy for whole messages. Its delays follow a test's clock, and the client sees a cut at once. */
 export class FaultyNetwork {
+  /** How many of the clock's timers are the network's own, each for a message that it delays. */
+  timers = 0;
   readonly #target: Dial;
   readonly #clock: Clock;
   readonly #latencyMs: () => number;
@@ -85,7 +87,11 @@ export class FaultyNetwork {
     return (arrive) => {
       const due = clock.now() + this.#latencyMs();
       last = last.then(async () => {
-        if (due > clock.now()) await sleep(clock, due - clock.now());
+        if (due > clock.now()) {
+          this.timers++;
+          await sleep(clock, due - clock.now());
+          this.timers--;
+        }
         while (this.#hole !== undefined) await this.#hole.promise;
         arrive();
       });
