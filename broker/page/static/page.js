@@ -727,8 +727,13 @@ function validBytes(bytes) {
 function cutText(text, max) {
   return text.slice(0, encoder.encodeInto(text, new Uint8Array(max)).read);
 }
+function isShortAscii(text) {
+  if (text.length > 128) return false;
+  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 127) return false;
+  return true;
+}
 function textBytes(text) {
-  return encoder.encode(text).length;
+  return isShortAscii(text) ? text.length : encoder.encode(text).length;
 }
 var Reader = class extends Checks {
   #bytes;
@@ -953,7 +958,11 @@ var Writer = class _Writer extends Checks {
   /** Writes a text, which is never changed: one with half a character is a mistake (D-3). */
   text(text, max, rest = false) {
     if (!text.isWellFormed()) this.mistake("bad utf8");
-    this.bytes(encoder.encode(text), max, rest);
+    if (!isShortAscii(text)) return this.bytes(encoder.encode(text), max, rest);
+    this.fits(text.length, max);
+    if (!rest) this.u32(text.length);
+    const at = this.#room(text.length);
+    for (let i = 0; i < text.length; i++) this.#buffer[at + i] = text.charCodeAt(i);
   }
   /** Writes a part behind its length, which takes so many bytes. */
   part(size2, max, write, value) {
@@ -992,11 +1001,14 @@ function readRefusal(value, forms, max) {
 var escaped = 255;
 var recordValueMax2 = 65535;
 function encodeRecord(type, value) {
+  return concat([recordHeader(type, value), value]);
+}
+function recordHeader(type, value) {
   const w = new Writer();
   if (type >= escaped) w.u8(escaped);
   w[type < escaped ? "u8" : "u16"](type);
   w.u16(value.length);
-  return concat([w.finish(), value]);
+  return w.finish();
 }
 function splitRecords(message2, max) {
   const byte = (at2) => message2[at2] ?? Number.NaN;
@@ -1962,7 +1974,8 @@ function checkSeconds(name, ms, min, max) {
 
 // ../../generated/typescript/src/base/logging.ts
 function quote(text) {
-  return printable(JSON.stringify(text));
+  const quoted = JSON.stringify(text);
+  return /[^ -~]/.test(quoted) ? printable(quoted) : quoted;
 }
 function printable(text) {
   return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
@@ -2810,7 +2823,7 @@ var Session = class {
   #send(call) {
     const { op, value, waitMs } = call.request;
     const label = ++this.#labels;
-    const message2 = concat([record(correlate, { id: BigInt(label) }), encodeRecord(op.type, value)]);
+    const message2 = concat([record(correlate, { id: BigInt(label) }), recordHeader(op.type, value), value]);
     const obstacle = this.#obstacle(message2);
     if (obstacle !== void 0) {
       this.#vacate(call);
@@ -3700,10 +3713,9 @@ var Engine = class {
       callHook(() => typeof done === "function" && done(error));
     }
   }
-  /** Tells the hook how many messages an operation moves, and which jobs it has received. */
-  count(info, messages, jobs2) {
-    if (this.hooks?.begin === void 0) return;
-    Object.assign(info, { messages }, jobs2 && { receivedHeaders: jobs2.map(({ headers }) => headers) });
+  /** Tells the hook how many messages an operation moves. `details` is called only if there is a hook. */
+  count(info, messages, details) {
+    if (this.hooks?.begin !== void 0) Object.assign(info, { messages }, details?.());
   }
   /** Is `operation` for a request that the SDK sends of its own accord. */
   background(op, route, run) {
@@ -3922,9 +3934,13 @@ var Writes = class {
 var RouteError = class extends Error {
 };
 var separator = "://";
+var latest;
 function parseRoute(g, text) {
-  const schemeless = g.schemeless && !text.includes(separator);
-  return segmentsOf(g, schemeless ? g.scheme + separator + text : text, true);
+  if (latest?.grammar !== g || latest.text !== text) {
+    const schemeless = g.schemeless && !text.includes(separator);
+    latest = { grammar: g, text, segments: segmentsOf(g, schemeless ? g.scheme + separator + text : text, true) };
+  }
+  return latest.segments;
 }
 function parseSelector(g, text) {
   const segments = segmentsOf(g, text, false);

@@ -88,6 +88,14 @@ export function openTelemetry(options: OpenTelemetryOptions = {}): Hooks {
     if (messages) counter?.add(messages, metricAttributes(info, error));
   }
 
+  /** Counts an operation's messages. Received jobs count for their own queues, and not for a selector. */
+  function countOperation(operation: OperationInfo, error: unknown): void {
+    if (operation.receivedRoutes === undefined) return countMessages(operation, operation.messages, error);
+    const counts = new Map<string, number>();
+    for (const route of operation.receivedRoutes) counts.set(route, (counts.get(route) ?? 0) + 1);
+    for (const [route, messages] of counts) countMessages({ ...operation, route }, messages, error);
+  }
+
   /** Starts a span, and returns it with the function that ends it and records its duration in a histogram. */
   function start(info: OperationInfo | ProcessInfo, parent: Context, histogram: string, links: Link[] = []) {
     const rule = spanRules[info.name];
@@ -108,7 +116,7 @@ export function openTelemetry(options: OpenTelemetryOptions = {}): Hooks {
 
   return {
     begin(operation) {
-      const count = (error?: unknown): void => countMessages(operation, operation.messages, error);
+      const count = (error?: unknown): void => countOperation(operation, error);
       if (operation.background) return count;
       const { span, within, end } = start(operation, context.active(), Metric.operationDuration);
       contexts.set(operation, within);

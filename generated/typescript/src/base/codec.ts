@@ -85,9 +85,16 @@ export function cutText(text: string, max: number): string {
   return text.slice(0, encoder.encodeInto(text, new Uint8Array(max)).read);
 }
 
+/** Reports whether a text is short and ASCII. A loop handles such a text far faster than a TextEncoder does. */
+function isShortAscii(text: string): boolean {
+  if (text.length > 128) return false;
+  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) return false;
+  return true;
+}
+
 /** Returns the bytes that a text takes. */
 export function textBytes(text: string): number {
-  return encoder.encode(text).length;
+  return isShortAscii(text) ? text.length : encoder.encode(text).length;
 }
 
 /**
@@ -355,7 +362,11 @@ export class Writer extends Checks {
   /** Writes a text, which is never changed: one with half a character is a mistake (D-3). */
   text(text: string, max: number, rest = false): void {
     if (!text.isWellFormed()) this.mistake('bad utf8');
-    this.bytes(encoder.encode(text), max, rest);
+    if (!isShortAscii(text)) return this.bytes(encoder.encode(text), max, rest);
+    this.fits(text.length, max);
+    if (!rest) this.u32(text.length);
+    const at = this.#room(text.length);
+    for (let i = 0; i < text.length; i++) this.#buffer[at + i] = text.charCodeAt(i);
   }
 
   /** Writes a part behind its length, which takes so many bytes. */
@@ -431,11 +442,16 @@ const recordValueMax = 0xffff;
 
 /** Returns a record: its header and its value. */
 export function encodeRecord(type: number, value: Uint8Array): Uint8Array {
+  return concat([recordHeader(type, value), value]);
+}
+
+/** Returns the bytes that precede a value in its record. */
+export function recordHeader(type: number, value: Uint8Array): Uint8Array {
   const w = new Writer();
   if (type >= escaped) w.u8(escaped);
   w[type < escaped ? 'u8' : 'u16'](type);
   w.u16(value.length);
-  return concat([w.finish(), value]);
+  return w.finish();
 }
 
 /** Splits a transport message into its 1 to `max` records, which share its memory. All are checked first. */

@@ -4,7 +4,8 @@
 
 /** Returns a string in quotes, on one line. */
 export function quote(text: string): string {
-  return printable(JSON.stringify(text));
+  const quoted = JSON.stringify(text);
+  return /[^ -~]/.test(quoted) ? printable(quoted) : quoted; // most are ASCII, for which this is much faster
 }
 
 /** How many bytes of a key a message shows. */

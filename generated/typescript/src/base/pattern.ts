@@ -27,10 +27,16 @@ export class RouteError extends Error {}
 
 const separator = '://';
 
+/** The route that was read last. Every request checks its route, and consecutive ones mostly share it. */
+let latest: { readonly grammar: Grammar; readonly text: string; readonly segments: readonly string[] } | undefined;
+
 /** Reads a route and returns its segments. Throws RouteError. */
 export function parseRoute(g: Grammar, text: string): readonly string[] {
-  const schemeless = g.schemeless && !text.includes(separator);
-  return segmentsOf(g, schemeless ? g.scheme + separator + text : text, true);
+  if (latest?.grammar !== g || latest.text !== text) {
+    const schemeless = g.schemeless && !text.includes(separator);
+    latest = { grammar: g, text, segments: segmentsOf(g, schemeless ? g.scheme + separator + text : text, true) };
+  }
+  return latest.segments;
 }
 
 /** Reads a selector: a route in which whole segments may be `*` or `**`. Throws RouteError. */

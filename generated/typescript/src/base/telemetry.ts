@@ -23,6 +23,8 @@ export interface OperationInfo {
   readonly messages?: number | undefined;
   /** The headers of each job that `receive` got. It is set by the time the operation ends. */
   readonly receivedHeaders?: readonly Readonly<Record<string, string>>[] | undefined;
+  /** Works like `receivedHeaders` for the queue of each job, which differs from `route` if that has a wildcard. */
+  readonly receivedRoutes?: readonly string[] | undefined;
 }
 
 /** The job or call that a handler is about to get. */

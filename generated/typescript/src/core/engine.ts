@@ -609,10 +609,9 @@ export class Engine {
     }
   }
 
-  /** Tells the hook how many messages an operation moves, and which jobs it has received. */
-  count(info: OperationInfo, messages: number, jobs?: readonly { headers: Readonly<Record<string, string>> }[]): void {
-    if (this.hooks?.begin === undefined) return;
-    Object.assign(info, { messages }, jobs && { receivedHeaders: jobs.map(({ headers }) => headers) });
+  /** Tells the hook how many messages an operation moves. `details` is called only if there is a hook. */
+  count(info: OperationInfo, messages: number, details?: () => Partial<OperationInfo>): void {
+    if (this.hooks?.begin !== undefined) Object.assign(info, { messages }, details?.());
   }
 
   /** Is `operation` for a request that the SDK sends of its own accord. */

@@ -53,13 +53,14 @@ function framed(socket: NetSocket, receiver: Receiver, maxFrame: number): Transp
       return socket.writableLength;
     },
     send(messages: readonly Uint8Array[]): void {
-      const parts: Uint8Array[] = [];
+      const all = Buffer.allocUnsafe(messages.reduce((size, { length }) => size + prefixBytes + length, 0));
+      let at = 0;
       for (const message of messages) {
-        const prefix = Buffer.alloc(prefixBytes);
-        prefix.writeUInt32BE(message.length);
-        parts.push(prefix, message);
+        at = all.writeUInt32BE(message.length, at);
+        all.set(message, at);
+        at += message.length;
       }
-      socket.write(Buffer.concat(parts)); // in one call (W-11)
+      socket.write(all); // in one call (W-11)
     },
     leave: () => void socket.end(),
     close: () => void socket.destroy(),

@@ -69,7 +69,10 @@ export class QueueClient extends QueueMethods {
           const wanted = { count, waitMs: Math.min(left, longestWaitMs), reservationMs };
           const taken = await take(session, selector, { ...wanted, settles: false, attachments, signal });
           const { messages } = taken;
-          this.#engine.count(info, messages.length, messages);
+          this.#engine.count(info, messages.length, () => ({
+            receivedHeaders: messages.map(({ headers }) => headers),
+            receivedRoutes: messages.map(({ route }) => route),
+          }));
           if (messages.some(({ unfetched }) => unfetched)) {
             return await fetchBodies(session, selector, taken, reservationMs, signal);
           }

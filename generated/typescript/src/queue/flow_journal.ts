@@ -73,7 +73,7 @@ export class FlowJournal {
 
   /** Returns the entry of a call that is made now. It reaches the listed one, if there is one. */
   enter(step: string, kind: CallKind): Entry {
-    const listed = this.#reach(keyOf(step, kind));
+    const listed = this.#unreached.size > 0 ? this.#reach(keyOf(step, kind)) : undefined;
     if (listed !== undefined) return listed;
     const [now, last] = [this.#clock.now(), this.#last];
     const age = now - last.at > flowPromptTimeMs ? Math.ceil(now - this.#startedAt) : 0;
@@ -102,7 +102,7 @@ export class FlowJournal {
   /** Notes that the handler gets a result. */
   noteResult(step: string, kind: CallKind): void {
     this.#last = { step, kind, at: this.#clock.now() };
-    this.#markFollowersDue(keyOf(step, kind));
+    if (this.#unreached.size > 0) this.#markFollowersDue(keyOf(step, kind));
     this.#noteProgress();
   }
 

@@ -34,7 +34,7 @@ import { FlowFunctions } from './flow_functions.js';
 import { type CallKind, type Entry, FlowJournal } from './flow_journal.js';
 import { FlowNames } from './flow_names.js';
 import { FlowPromises } from './flow_promises.js';
-import { FlowStore, isStale, type ReadFlags } from './flow_store.js';
+import { FlowStore, isStale } from './flow_store.js';
 import { FlowWaits } from './flow_waits.js';
 import type { Handling, QueueMessage } from './message.js';
 import { reportHandler } from './reporter.js';
@@ -571,13 +571,12 @@ export class FlowRun {
   /** Returns undefined if the job's cancel ends the call, and ends the scope if another worker is to take over. */
   async readBeforeFunction(step: string, shield: boolean): Promise<QueueStepsReply | undefined> {
     try {
-      const reply = await this.#read(step, { shield: shield || undefined, stopping: this.isStopping || undefined });
+      const flags = { shield: shield || undefined, stopping: this.isStopping || undefined };
+      const reply = await this.store.read(step, flags);
       if (reply.handOver) this.#handOver(step);
       return reply;
     } catch (error) {
-      if (codeOf(error) !== 'queue.job_cancelled') throw error;
-      this.cancellation.request();
-      return undefined;
+      return this.#readFailed(step, error);
     }
   }
 
@@ -592,20 +591,21 @@ export class FlowRun {
     throw error;
   }
 
-  /** Returns a step after its function has run, which neither a cancel nor a stopping worker prevents. */
+  /** Returns a send's step after its function has run. The job's cancel fails only the read of a step that is not sent. */
   async readStep(step: string): Promise<QueueStep | undefined> {
-    return (await this.#read(step, { shield: true })).steps[0];
+    try {
+      return (await this.store.readAgain(step)).steps[0];
+    } catch (error) {
+      return this.#readFailed(step, error);
+    }
   }
 
-  /** Reads a step as it is now. If the reservation has ended, it ends the delivery as a wait would. */
-  async #read(step: string, flags: ReadFlags): Promise<QueueStepsReply> {
-    try {
-      return await this.store.read(step, flags);
-    } catch (error) {
-      if (!isStale(error)) throw error;
-      this.checkBegun();
-      throw this.#endStaleDelivery(step);
-    }
+  /** Throws a read's error, unless it is the job's cancel. A lost reservation ends the delivery as a wait would. */
+  #readFailed(step: string, error: unknown): undefined {
+    if (codeOf(error) === 'queue.job_cancelled') return void this.cancellation.request();
+    if (!isStale(error)) throw error;
+    this.checkBegun();
+    throw this.#endStaleDelivery(step);
   }
 
   #endStaleDelivery(step: string): unknown {

@@ -79,6 +79,7 @@ export class FlowStore {
   readonly entries: Map<string, QueueStepCall> = new Map();
   /** One more than the number of the job's restarts. It is undefined without the journal. */
   generation: bigint | undefined;
+  readonly #shielded: Set<string> = new Set(); // the steps that were read with `shield`
   readonly #engine: Engine;
   readonly #message: QueueMessage;
   readonly #handling: Handling;
@@ -121,10 +122,16 @@ export class FlowStore {
 
   /** Reads a step as it is now. For a new step, the broker checks that there is room for its value (Q-134). */
   read(name: string, { shield, stopping }: ReadFlags): Promise<QueueStepsReply> {
+    if (shield) this.#shielded.add(name);
     const [call, scopeToken] = [this.entries.get(name), this.#message.delivery.token];
     const { route, messageId } = this.#job;
     const request = { route, messageId, name, call, scopeToken, shield, stopping };
     return withJournal(this.#engine, request, (sent) => this.#ask(sent));
+  }
+
+  /** Reads a step whose function has begun. It adds no `shield`, which would keep a cancel from the step's children. */
+  readAgain(name: string): Promise<QueueStepsReply> {
+    return this.read(name, { shield: this.#shielded.has(name) || undefined });
   }
 
   #ask(request: QueueStepsRequest): Promise<QueueStepsReply> {
@@ -135,7 +142,7 @@ export class FlowStore {
   resendEntries(): void {
     if (!this.#engine.usable?.offers(Capability.flowJournal)) return;
     // After an error the step's result still carries its entry, and renewals notice a reservation that has ended.
-    for (const name of this.running) if (this.entries.has(name)) this.read(name, { shield: true }).catch(() => {});
+    for (const name of this.running) if (this.entries.has(name)) this.readAgain(name).catch(() => {});
   }
 
   /** Returns the bytes of a value, after fetching a large one. */

@@ -118,9 +118,9 @@ export function storeStep(
   send: (request: QueueSetStepRequest) => Promise<QueueSetStepReply>,
 ): Promise<QueueSetStepReply> {
   const { name, value } = request;
+  if (!isLarge(value)) return send(request);
   const what = `the value of step ${quote(name)}`;
   checkValue(what, value);
-  if (!isLarge(value)) return send(request);
   return sendLarge(uploaderOf(owner, value, { what, waitsForRoom: true }), request, 'value', send);
 }
 
