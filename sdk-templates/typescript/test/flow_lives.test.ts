@@ -7,7 +7,7 @@ import { type Flow, FlowCancelled, queue, StepFailed } from '@fitzwire/client/qu
 import { ManualClock, runFlow } from '@fitzwire/client/testing';
 import { typedQueue } from '@fitzwire/client/typed';
 import { z } from 'zod';
-import { QueueOutcome, queueAwaitStep, queueSetStep } from '../src/gen/queue.js';
+import { QueueOutcome, queueAwaitStep, queueSetStep, queueSteps } from '../src/gen/queue.js';
 import { startBroker } from './fitzd.js';
 import { jobs, newRoute, operator, shop, url } from './flow_shop.js';
 import { Interceptor } from './intercepted.js';
@@ -54,13 +54,28 @@ test('a shielded view outlasts a cancel, and shares the names and patches of its
 });
 
 test('a shielded view that is used after its scope has ended runs nothing', async (t) => {
-  const { handle, reports, steps } = await shop(t);
+  const { handle, reports } = await shop(t);
+  const late = t.mock.fn();
   await handle(async (job) => {
     const safe = await job.flow((flow) => flow.shielded());
-    void safe.step('late', () => assert.fail('the function has run'));
+    void safe.step('late', late);
   });
   assert.match(String(reports[0]?.error), /step "late" has not run/);
-  assert.deepEqual(await steps(), []);
+  assert.equal(late.mock.callCount(), 0);
+});
+
+test("the read after a send's function has shield only if the send has", async (t) => {
+  const { run, wire } = await shop(t);
+  const reads: string[] = [];
+  wire.on(queueSteps, ({ name, shield = false }) => {
+    if (name !== undefined) reads.push(`${name} ${shield}`);
+    return 'pass';
+  });
+  await run(async (flow) => {
+    await flow.send('plain', (parent) => jobs.sendMany(newRoute(), [], { parent }));
+    await flow.shielded().send('safe', (parent) => jobs.sendMany(newRoute(), [], { parent }));
+  });
+  assert.deepEqual(reads, ['plain false', 'plain false', 'safe true', 'safe true']);
 });
 
 test('a typed handler that catches FlowCancelled needs no result', async () => {
