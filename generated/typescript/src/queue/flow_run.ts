@@ -591,7 +591,7 @@ export class FlowRun {
     throw error;
   }
 
-  /** Returns a send's step after its function has run. The job's cancel fails only the read of a step that is not sent. */
+  /** Returns a send's step after its function has run. A cancel fails the read only if nothing was sent. */
   async readStep(step: string): Promise<QueueStep | undefined> {
     try {
       return (await this.store.readAgain(step)).steps[0];
@@ -600,7 +600,7 @@ export class FlowRun {
     }
   }
 
-  /** Throws a read's error, unless it is the job's cancel. A lost reservation ends the delivery as a wait would. */
+  /** Throws a read's error, unless it is a cancel. A lost reservation ends the delivery as a wait would. */
   #readFailed(step: string, error: unknown): undefined {
     if (codeOf(error) === 'queue.job_cancelled') return void this.cancellation.request();
     if (!isStale(error)) throw error;
