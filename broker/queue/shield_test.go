@@ -82,3 +82,14 @@ func TestShieldedWaitEndsAfterOtherChildrenAreCancelled(t *testing.T) {
 	w.Advance(time.Hour + timerSlack)
 	s.awaitShielded(s.nextInScope(), "grace", wire.QueueAwaitStateTimedOut)
 }
+
+//
+func TestReadAfterASendDoesNotShieldItsChildren(t *testing.T) {
+	w, s, parent := startJournal(t, nil)
+	s.keepRecords()
+	s.call(parent, "pack", "")
+	s.sendBatch(batchUnder(parent.MessageID, "pack", plain("child")...))
+	s.callShielded(parent, "pack")
+	s.cancelGracefully(parent.MessageID)
+	w.statesFrom(parent.MessageID, "running cancelled")
+}

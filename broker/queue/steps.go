@@ -172,7 +172,7 @@ func (f *family) readBeforeFunction(
 	if req.HasCall {
 		f.noteEntry(&batch, j, name, rows.Call, req.Call)
 	}
-	if req.Shield && inScope {
+	if req.Shield && inScope && (step == nil || !step.HasJobs()) { // the read after any send's function may have shield
 		f.Flows.Shield(f.forMarks(&batch), j, name)
 	}
 	f.submitNotes(batch)
