@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=schema/metrics.schema.json
-# Every metric of the broker. Labels never hold owners or session numbers (lease.md section 13), and routes only with the setting queue_metrics.
+# Every metric of the broker. Labels never hold owners or session numbers (lease.md section 13), and routes and step names only with the setting queue_metrics.
 # Labels whose values are known from the beginning are exported from the beginning, so that a rate sees the first event.
 metrics:
   broker:
@@ -160,6 +160,7 @@ metrics:
     - {name: fitz_queue_route_consumers, type: gauge, labels: [family, route], series_max: queue_metrics_series_max, doc: "Sessions that wait for a message of a selected queue, have reserved one, or are busy with a wildcard that matches it."}
     - {name: fitz_queue_route_sent_total, type: counter, labels: [family, route], series_max: queue_metrics_series_max, doc: "Messages that a selected queue has accepted."}
     - {name: fitz_queue_route_removed_total, type: counter, labels: [family, route], series_max: queue_metrics_series_max, doc: "Messages of a selected queue that were completed, cancelled, dropped or purged."}
+    - {name: fitz_queue_route_diverged_jobs, type: gauge, labels: [family, route, difference], series_max: queue_metrics_series_max, doc: "The diverged jobs of a selected queue, while it has any. The label difference names both steps of the oldest."}
     - {name: fitz_queue_routes_omitted, type: gauge, doc: "Queues that queue_metrics selects, but that have no metrics because of queue_metrics_series_max."}
   stream:
     - {name: fitz_stream_requests_total, type: counter, labels: [operation], doc: "Stream requests, including rejected ones."}

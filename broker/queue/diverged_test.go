@@ -258,3 +258,34 @@ func TestEveryThirdRunOfADivergedJobWaitsForNoLateEntry(t *testing.T) {
 	}
 	equal(t, strings.Join(follows, " "), "charge charge remind charge charge remind")
 }
+
+// Q-227
+func TestDivergenceAtOneStepNamesBothKindsOfCall(t *testing.T) {
+	s := newWorld(t, nil).diverger()
+	s.send(plain("order")...)
+	d := s.take(1, "order")[0]
+	for _, name := range []string{"begun", "finished", "sent"} {
+		s.call(d, name, "")
+	}
+	s.set(d.MessageID, "finished", "1")
+	parent := wire.QueueParent{Route: jobs, ID: d.MessageID, Step: "sent"}
+	equal(t, s.tryBatch(&wire.QueueEnqueueBatchRequest{Route: jobs, Parent: parent, HasParent: true}), 0)
+	s.set(d.MessageID, "awaited", "1")
+	s.awaitAs(d, "awaited", "", wire.QueueAwaitStateDone)
+
+	for name, want := range map[string]string{
+		"begun":     `used the name "begun" for a step or a send, and this run used it for a wait. Roll back`,
+		"finished":  `used the name "finished" for a step, and this run used it for a send or a wait. Roll back`,
+		"sent":      `used the name "sent" for a send, and this run used it for a step or a wait. Roll back`,
+		"awaited":   `used the name "awaited" for a wait, and this run used it for a step or a send. Roll back`,
+		"abandoned": `cancelled step "abandoned", and this run did not`, // such a step has no entry
+	} {
+		x := diverging(d)
+		x.Divergence = wire.QueueDivergence{Missing: name, Called: name}
+		s.settle(x)
+		if got := s.record(d.MessageID).LastError; !strings.Contains(got, want) {
+			t.Errorf("%s: %s", name, got)
+		}
+		d = s.runAgain(d.MessageID)
+	}
+}

@@ -2,12 +2,14 @@ package queue
 
 import (
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
+	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// This file writes the journals of flows, and deletes their entries on request.
+// This file writes the journals of flows, says how a run differs from one, and deletes their
+// entries on request.
 
 // noteEntry adds the entry of a handler's call to a batch, unless the step has one of that kind.
 func (f *family) noteEntry(batch *store.Batch, j *backlog.Job, name string, kind rows.NoteKind, call wire.QueueStepCallView) {
@@ -35,6 +37,30 @@ func (f *family) submitNotes(batch store.Batch) {
 		f.Store.Defer(batch)
 		f.ReportIndex()
 	}
+}
+
+// describeDivergence returns the last error of a job whose run has called one step instead of a missing one. If those
+// are the same and have an entry, the run has used that name for another kind of call.
+func (f *family) describeDivergence(j *backlog.Job, missing, called, codeError string) string {
+	if called == missing {
+		if earlier, found := f.earlierCall(j, missing); found {
+			return outcome.DescribeReuse(missing, earlier, codeError)
+		}
+	}
+	return outcome.DescribeDivergence(missing, called, codeError)
+}
+
+// earlierCall returns the kind of the call that has made a step's first entry.
+func (f *family) earlierCall(j *backlog.Job, name string) (kind outcome.CallKind, found bool) {
+	switch step := f.Flows.Node(j.ID).Step(name); {
+	case !f.Flows.HasCall(j.ID, name):
+		return outcome.Wait, f.Flows.HasWaitCall(j.ID, name)
+	case step != nil && step.HasJobs():
+		return outcome.Send, true
+	case step != nil && (step.HasValue || step.Failed && !step.Cancelled):
+		return outcome.Step, true
+	}
+	return outcome.StepOrSend, true
 }
 
 // forgetJournal deletes the entries of a job that is not running, which leaves it nothing to diverge from.

@@ -194,7 +194,7 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 	}
 	if x.HasDivergence {
 		e.Kind, e.Uncounted = outcome.Diverged, !f.domain.Stores(wire.CapFlowJournal)
-		e.Reason = outcome.DescribeDivergence(string(x.Divergence.Missing), string(x.Divergence.Called), e.Reason)
+		e.Reason = f.describeDivergence(j, string(x.Divergence.Missing), string(x.Divergence.Called), e.Reason)
 	}
 	if shortage := shortageOf(j, &e); shortage != nil {
 		c.fail(f, f.awaitRoom(j, shortage))

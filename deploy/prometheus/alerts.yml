@@ -423,8 +423,14 @@ groups:
         annotations:
           summary: "Flows have diverged from their journals at {{ $labels.instance }}"
           description: >-
-            The deployed code does not repeat the calls of their earlier runs, so they cannot continue. fitz status names a job
-            and both steps. Roll back the change, or say what it means with patched, added or removed. The jobs then continue.
+            The deployed code does not repeat the calls of their earlier runs, so they cannot continue.
+            {{ range printf "topk(5, fitz_queue_route_diverged_jobs{job=%q,instance=%q})" $labels.job $labels.instance | query -}}
+            In {{ printf "%q" .Labels.route }} of tenant {{ .Labels.family }}, {{ .Labels.difference }}.
+            {{ else -}}
+            This alert names the steps only for queues that queue_metrics selects.
+            {{ end -}}
+            fitz status names a job and both steps. Roll back the change, or say what it means with patched, added or removed.
+            The jobs then continue.
 
       - alert: FitzQueuePaused
         expr: fitz_queue_paused > 0

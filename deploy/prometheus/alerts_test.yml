@@ -334,6 +334,41 @@ tests:
         eval_time: 20m
         exp_samples: []
 
+  - name: a divergence names both steps of each selected queue of its broker, as text
+    interval: 1m
+    input_series:
+      - {series: 'fitz_queue_diverged_jobs{job="brokers", instance="a"}', values: 4x15}
+      - series: >-
+          fitz_queue_route_diverged_jobs{job="brokers", instance="a", family="1", route="queue://r/a/mails",
+          difference="an earlier run called step \"{{ $value }} %s\", and this run ended without calling it"}
+        values: 1x15
+      - series: >-
+          fitz_queue_route_diverged_jobs{job="brokers", instance="a", family="2", route="queue://r/a/orders",
+          difference="an earlier run called step \"charge\", and this run called step \"pay\" instead"}
+        values: 3x15
+      - {series: 'fitz_queue_diverged_jobs{job="brokers", instance="b"}', values: 1x15}
+    alert_rule_test:
+      - alertname: FitzFlowDiverged
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: brokers, instance: a}
+            exp_annotations:
+              summary: Flows have diverged from their journals at a
+              description: >-
+                The deployed code does not repeat the calls of their earlier runs, so they cannot continue.
+                In "queue://r/a/orders" of tenant 2, an earlier run called step "charge", and this run called step "pay" instead.
+                In "queue://r/a/mails" of tenant 1, an earlier run called step "{{ $value }} %s", and this run ended without calling it.
+                fitz status names a job and both steps. Roll back the change, or say what it means with patched, added or removed.
+                The jobs then continue.
+          - exp_labels: {severity: ticket, job: brokers, instance: b}
+            exp_annotations:
+              summary: Flows have diverged from their journals at b
+              description: >-
+                The deployed code does not repeat the calls of their earlier runs, so they cannot continue.
+                This alert names the steps only for queues that queue_metrics selects.
+                fitz status names a job and both steps. Roll back the change, or say what it means with patched, added or removed.
+                The jobs then continue.
+
   - name: results that are deleted early are reported
     interval: 1m
     input_series:

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"runtime"
@@ -335,6 +336,28 @@ func (w *World) Metric(name string) (sum float64) {
 	}
 	w.tb.Fatalf("no metric %s (%v)", name, err)
 	return 0
+}
+
+// Series returns a line for each series of a gauge as it was last sampled, with its label values and then its value.
+func (w *World) Series(name string) (lines []string) {
+	w.tb.Helper()
+	families, err := w.registry.Gather()
+	if err != nil {
+		w.tb.Fatal(err)
+	}
+	for _, f := range families {
+		if f.GetName() != name {
+			continue
+		}
+		for _, m := range f.Metric {
+			var line string
+			for _, label := range m.Label {
+				line += label.GetValue() + " | "
+			}
+			lines = append(lines, fmt.Sprint(line, m.GetGauge().GetValue()))
+		}
+	}
+	return lines
 }
 
 // gate is an engine whose writes can be stalled.

@@ -553,6 +553,9 @@ type Queue struct {
 	// RouteRemovedTotal is fitz_queue_route_removed_total: messages of a selected queue that were completed, cancelled,
 	// dropped or purged; labels: family, route.
 	RouteRemovedTotal *prometheus.CounterVec
+	// RouteDivergedJobs is fitz_queue_route_diverged_jobs: the diverged jobs of a selected queue, while it has any. The
+	// label difference names both steps of the oldest; labels: family, route, difference.
+	RouteDivergedJobs *prometheus.GaugeVec
 	// RoutesOmitted is fitz_queue_routes_omitted: queues that queue_metrics selects, but that have no metrics because of
 	// queue_metrics_series_max.
 	RoutesOmitted prometheus.Gauge
@@ -609,6 +612,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		RouteConsumers:          factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_consumers", Help: "Sessions that wait for a message of a selected queue, have reserved one, or are busy with a wildcard that matches it."}, []string{"family", "route"}),
 		RouteSentTotal:          factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_route_sent_total", Help: "Messages that a selected queue has accepted."}, []string{"family", "route"}),
 		RouteRemovedTotal:       factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_route_removed_total", Help: "Messages of a selected queue that were completed, cancelled, dropped or purged."}, []string{"family", "route"}),
+		RouteDivergedJobs:       factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_diverged_jobs", Help: "The diverged jobs of a selected queue, while it has any. The label difference names both steps of the oldest."}, []string{"family", "route", "difference"}),
 		RoutesOmitted:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_routes_omitted", Help: "Queues that queue_metrics selects, but that have no metrics because of queue_metrics_series_max."}),
 	}
 }

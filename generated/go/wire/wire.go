@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.6.0"
-	SpecFingerprint uint64 = 0xc44480e6d1a9470b
+	SpecFingerprint uint64 = 0xb338ec10d770b192
 	HelloVersion           = 1
 )
 

@@ -83,6 +83,11 @@ func (x *Index) HasEntries(id uint64) bool {
 // HasCall reports whether a job's step has the entry that precedes its function.
 func (x *Index) HasCall(id uint64, step string) bool { return x.journals[id].has(step, rows.Call) }
 
+// HasWaitCall reports whether a job's step has the entry of a wait.
+func (x *Index) HasWaitCall(id uint64, step string) bool {
+	return x.journals[id].has(step, rows.WaitCall)
+}
+
 // AddEntry gives an entry to a job's step, unless that has one of the kind.
 func (x *Index) AddEntry(
 	batch *store.Batch, j *backlog.Job, step string, kind rows.NoteKind, call wire.QueueStepCallView,

@@ -67,6 +67,7 @@ const (
 		"Put whatever can differ between runs into a step. " +
 		"As a last resort, which may repeat an effect, use fitz queue run-now ROUTE ID --forget-journal"
 	cancelAdvice = "Roll back the change, or give the step a value with fitz queue signal --replace"
+	reuseAdvice  = "Roll back the change, or give the new call another name and put it under patched"
 	errorHeading = ". The run's error: "
 
 	// divergenceBytesMax leaves room for the job's ID, which precedes the error in the reply to an INFO.
@@ -91,17 +92,56 @@ func DescribeDivergence(missing, called, codeError string) string {
 	default:
 		text += "ended without calling it. " + changeAdvice
 	}
+	return withCodeError(text, codeError)
+}
+
+// CallKind is what a job's journal and steps show of an earlier call.
+type CallKind uint8
+
+// A journal has the same entry for a step and a send, so only a result tells them apart.
+const (
+	StepOrSend CallKind = iota
+	Step
+	Send
+	Wait
+)
+
+// kindNames has each kind of an earlier call, and the kinds that differ from it.
+var kindNames = [...]struct{ earlier, others string }{
+	StepOrSend: {"a step or a send", "a wait"},
+	Step:       {"a step", "a send or a wait"},
+	Send:       {"a send", "a step or a wait"},
+	Wait:       {"a wait", "a step or a send"},
+}
+
+// DescribeReuse is DescribeDivergence for a run that has used a step's name for another kind of call.
+func DescribeReuse(step string, earlier CallKind, codeError string) string {
+	kinds := kindNames[earlier]
+	text := `an earlier run used the name "` + step + `" for ` + kinds.earlier + ", and this run used it for " + kinds.others
+	return withCodeError(heading+text+". "+reuseAdvice, codeError)
+}
+
+func withCodeError(text, codeError string) string {
 	if codeError != "" {
 		text += errorHeading + codeError
 	}
 	return strings.ToValidUTF8(text[:min(len(text), divergenceBytesMax)], "")
 }
 
-// IsDivergence reports whether a last error comes from DescribeDivergence.
+// IsDivergence reports whether a last error comes from DescribeDivergence or DescribeReuse.
 func IsDivergence(lastError string) bool { return strings.HasPrefix(lastError, heading) }
 
 // WithoutCodeError returns such an error without the handler's own, which may contain a user's data.
 func WithoutCodeError(divergence string) string {
 	text, _, _ := strings.Cut(divergence, errorHeading)
+	return text
+}
+
+// Difference returns the part of such an error that says how the runs differ, without the advice and the handler's error.
+func Difference(divergence string) string {
+	text := strings.TrimPrefix(WithoutCodeError(divergence), heading)
+	for _, advice := range [...]string{changeAdvice, cancelAdvice, reuseAdvice} {
+		text = strings.TrimSuffix(text, ". "+advice)
+	}
 	return text
 }

@@ -69,3 +69,16 @@ func TestLongestErrorOfADivergenceKeepsItsNamesAndItsAdvice(t *testing.T) {
 		}
 	}
 }
+
+func TestDifferenceHasNeitherTheAdviceNorTheHandlersError(t *testing.T) {
+	for text, want := range map[string]string{
+		DescribeDivergence("charge", "", "no card"): `an earlier run called step "charge", and this run failed without calling it`,
+		DescribeDivergence("ship", "ship", ""):      `an earlier run cancelled step "ship", and this run did not`,
+		DescribeReuse("go", Wait, "no card"):        `an earlier run used the name "go" for a wait, and this run used it for a step or a send`,
+		UnknownDivergence:                           "a run has not called a step that an earlier run called",
+	} {
+		if got := Difference(text); got != want {
+			t.Errorf("%s: %s", text, got)
+		}
+	}
+}

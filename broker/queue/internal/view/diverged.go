@@ -3,11 +3,14 @@ package view
 import (
 	"fmt"
 	"strconv"
+	"strings"
+	"unicode"
 
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/outcome"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/queue/internal/state"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -75,4 +78,47 @@ func describeDiverged(item *adminapi.Queue, q *backlog.Queue) {
 	if count, oldest := q.Diverged(); count > 0 {
 		item.Diverged = adminapi.DivergedJobs{Jobs: count, ID: strconv.FormatUint(oldest.ID, 10)}
 	}
+}
+
+// sampleDiverged replaces the series of the selected queues that have diverged jobs, and returns how many there are.
+// Each family gets its share of room, in the order of its routes.
+func (v *View[F]) sampleDiverged(isSelected func(*backlog.Queue) bool, room int64) (series int64) {
+	v.metrics.RouteDivergedJobs.Reset()
+	if v.families.Store.Refusal(store.Reading) != "" {
+		return 0
+	}
+	type queue struct {
+		route  string
+		jobs   uint64
+		oldest *rows.Record
+	}
+	families := v.familiesWhere(func(t *backlog.Totals) bool { return t.Diverged > 0 })
+	found, wanted := make([][]queue, len(families)), make([]int64, len(families))
+	for i, f := range families {
+		v.eachQueue(f.Number, func(q *backlog.Queue) {
+			if count, oldest := q.Diverged(); count > 0 && wanted[i] < room && isSelected(q) {
+				found[i] = append(found[i], queue{q.Route.Text(), count, oldest.Record()})
+				wanted[i]++
+			}
+		})
+	}
+	for i, share := range divide(room, wanted) {
+		family := strconv.FormatUint(uint64(families[i].Number), 10)
+		for _, q := range found[i][:share] {
+			difference := oneLine(outcome.Difference(divergenceOf(families[i], q.oldest)))
+			v.metrics.RouteDivergedJobs.WithLabelValues(family, routeLabel(q.route), difference).Set(float64(q.jobs))
+		}
+		series += share
+	}
+	return series
+}
+
+// oneLine replaces the characters with which a step's name could add a line to an alert, or control a terminal.
+func oneLine(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsGraphic(r) {
+			return r
+		}
+		return unicode.ReplacementChar
+	}, text)
 }

@@ -90,7 +90,8 @@ var payloadLabels = [domain.Payloads]string{domain.LargeBody: "large_body", doma
 const seriesPerQueue = 8
 
 // SampleRoutes replaces the metrics of single queues with those of the selected ones, up to queue_metrics_series_max series.
-// Each family gets its share of them, in the order of its routes.
+// Each family gets its share of them, in the order of its routes. The series about diverged jobs come first, because an
+// alert quotes them, but take at most an eighth.
 func (v *View[F]) SampleRoutes(families uint32, selectors []pattern.Selector) {
 	if len(selectors) == 0 {
 		return
@@ -104,6 +105,8 @@ func (v *View[F]) SampleRoutes(families uint32, selectors []pattern.Selector) {
 	isSelected := func(q *backlog.Queue) bool {
 		return slices.ContainsFunc(selectors, func(s pattern.Selector) bool { return s.Matches(q.Route) })
 	}
+	series := v.families.Limits.QueueMetricsSeriesMax
+	series -= v.sampleDiverged(isSelected, series/seriesPerQueue)
 	wanted := make([]int64, families)
 	for i := range wanted {
 		v.eachQueue(uint32(i+1), func(q *backlog.Queue) {
@@ -113,7 +116,7 @@ func (v *View[F]) SampleRoutes(families uint32, selectors []pattern.Selector) {
 		})
 	}
 	omitted := 0
-	for i, room := range divide(v.families.Limits.QueueMetricsSeriesMax/seriesPerQueue, wanted) {
+	for i, room := range divide(series/seriesPerQueue, wanted) {
 		var selected []adminapi.Queue
 		number := uint32(i + 1)
 		holders := v.holdersOf(number)
@@ -153,9 +156,12 @@ func divide(room int64, wanted []int64) []int64 {
 	return given
 }
 
+// routeLabel returns a route as valid UTF-8, because any other label would panic.
+func routeLabel(route string) string { return strings.ToValidUTF8(route, "\uFFFD") }
+
 func exportRoute(m *metrics.Queue, family string, q adminapi.Queue) {
-	route := strings.ToValidUTF8(q.Route, "\uFFFD") // an invalid label would panic
-	waiting := q.Delayed + q.Blocked                // a series of their own would leave room for fewer queues
+	route := routeLabel(q.Route)
+	waiting := q.Delayed + q.Blocked // a series of their own would leave room for fewer queues
 	for state, n := range map[string]uint64{
 		"ready": q.Ready, "delayed": waiting, "reserved": q.Reserved, "dead": q.Dead,
 	} {

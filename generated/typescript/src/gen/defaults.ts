@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.6.0';
-export const specFingerprint = 0xc44480e6d1a9470bn;
+export const specFingerprint = 0xb338ec10d770b192n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.6.0";
-    public const ulong SpecFingerprint = 0xc44480e6d1a9470b;
+    public const ulong SpecFingerprint = 0xb338ec10d770b192;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
