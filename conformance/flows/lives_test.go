@@ -1,7 +1,6 @@
 package flows
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -25,16 +24,6 @@ func blockedUntil(released <-chan struct{}) func(call) answer {
 func (j *job) cancel() {
 	j.t.Helper()
 	check(j.t, j.site.queue.Cancel(j.t.Context(), orders, j.id, &fitz.QueueCancelOptions{Graceful: true}))
-}
-
-// endsCancelled checks the functions that were called, and what the last one's run had seen.
-func (j *job) endsCancelled(effects, trace string) {
-	j.t.Helper()
-	if r := j.end(); r.State != fitz.QueueJobStateCancelled {
-		j.t.Fatalf("the job is %s with the error %q, after %q", r.State, r.LastError, j.effects())
-	}
-	equal(j.t, j.effects(), effects)
-	equal(j.t, j.lastTrace(), trace)
 }
 
 func TestGracefulCancel(t *testing.T) {
@@ -228,58 +217,112 @@ func TestWorkerHandsOverAtSIGTERM(t *testing.T) {
 }
 
 // Agents that are cancelled at any moment close their boxes, and subscriptions bill every month, although their runs stay
-// through waits, and their workers and the broker are killed.
+// through waits, their workers and the broker are killed, and a deploy adds steps.
 func TestLongLivesSurviveKillsAndCancels(t *testing.T) {
 	const agentCount, subscriptionCount, rounds, months = 12, 4, 6, 6
+	const deployAt, brokerKillAt, kills = 2, 4, 2 // the first two count cancels
+	const waitingMonth = 2
+	audit := patched("audit", step("audit"))
+	meter := step("meter").added().shielded()
 	seed := chooseSeed()
 	eachSDK(t, func(t *testing.T, s sdk) {
 		t.Log("FITZ_TEST_SEED", seed)
 		x, dice := startSite(t, s, "--limit", "queue_stay_steps_min=2"), rand.New(rand.NewPCG(seed, 0))
-		var agents, subscriptions []*job
-		var bills []*record
-		for range agentCount {
-			loop := slices.Concat([]Op{step("open")}, slices.Repeat([]Op{step("think"), nap("pause")}, rounds), []Op{wait("never")})
-			agents = append(agents, x.start(t, nil, guard(loop...).catch(step("close").shielded()).rethrow()))
-		}
-		for range subscriptionCount {
-			var next []Op
-			for range months {
-				month, body := x.add(succeed, scope(append([]Op{nap("due"), step("charge")}, next...)...))
-				bills, next = append(bills, month), []Op{restart(body)}
-			}
-			subscriptions = append(subscriptions, x.start(t, nil, next...))
-		}
 		kill := x.startWorker(t)
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
-		defer cancel()
+		waiting := x.subscribe(t, months, func(month int) (Op, behaviours) { // so that the deploy surely meets a month
+			if month == waitingMonth {
+				return wait("renewal"), nil
+			}
+			return nap("due"), nil
+		})
+		waiting.waitsFor("renewal")
+		kill()
+
+		var agents []*job
+		for range agentCount {
+			agents = append(agents, x.start(t, nil, agentProgram(rounds)))
+		}
+		subscriptions := []*subscription{waiting}
+		for range subscriptionCount {
+			subscriptions = append(subscriptions, x.subscribe(t, months, func(int) (Op, behaviours) { return nap("due"), nil }))
+		}
+		kill = x.startWorker(t)
 		for i, agent := range agents {
 			thoughts := dice.IntN(rounds + 1)
-			check(t, x.until(ctx, func(int) bool { return agent.callsOf("think") >= min(thoughts, i) }))
+			x.awaitWorld(t, func() bool { return agent.callsOf("think") >= min(thoughts, i) })
 			agent.cancel()
 			switch i {
-			case 2:
+			case deployAt:
 				kill()
+				for _, j := range agents {
+					j.deploy(agentProgram(rounds, audit, meter))
+				}
+				for _, j := range subscriptions {
+					j.addSteps([]Op{audit, meter}, step("receipt"))
+				}
 				x.startWorker(t)
-			case 4:
+				waiting.signal("renewal", "")
+			case brokerKillAt:
 				check(t, x.broker.Kill())
 				check(t, x.broker.Restart(t.Context()))
 				agent.await(func(fitz.QueueJobRecord) bool { return true }) // the test's client has reconnected
 			}
 		}
-		for _, j := range agents {
-			state := j.await(func(fitz.QueueJobRecord) bool { return false }).State
-			_, cleanUp, closed := strings.Cut(j.effects(), "close")
-			if state != fitz.QueueJobStateCancelled || !closed && j.effects() != "" || strings.Contains(cleanUp, "think") {
-				t.Errorf("an agent is %s after %q", state, j.effects())
+
+		for i, j := range agents {
+			j.hasCleanedUp()
+			_, afterThought, thought := strings.Cut(j.effects(), "think")
+			if strings.Contains(afterThought, "audit") || i > deployAt && thought && j.callsOf("meter") == 0 {
+				t.Errorf("agent %d has followed the deploy with %q", i, j.effects())
 			}
 		}
 		for _, j := range subscriptions {
-			equal(t, j.end().State, fitz.QueueJobStateCompleted)
-		}
-		for _, month := range bills {
-			if charges := month.callsOf("charge"); charges < 1 || charges > 3 { // each kill may repeat one
-				t.Errorf("a month was charged %d times", charges)
+			j.hasBilled(kills)
+			for i, month := range j.months {
+				if effects := distinctEffects(month.record); !slices.Contains(monthsAroundADeploy, effects) {
+					t.Errorf("month %d has followed the deploy with %q", i, effects)
+				}
 			}
 		}
+		equal(t, distinctEffects(waiting.months[waitingMonth-1].record), "charge")
+		equal(t, distinctEffects(waiting.months[waitingMonth].record), "meter charge receipt")
+		equal(t, distinctEffects(waiting.months[waitingMonth+1].record), "audit meter charge receipt")
+	})
+}
+
+// monthsAroundADeploy are the effects of a month that ends before that deploy, meets it after or before its charge, or
+// begins after it.
+var monthsAroundADeploy = []string{"charge", "charge meter receipt", "meter charge receipt", "audit meter charge receipt"}
+
+// distinctEffects returns the names of the functions that were called, in the order of their first calls.
+func distinctEffects(r *record) string {
+	var names []string
+	for _, c := range r.history() {
+		if !slices.Contains(names, c.Step) {
+			names = append(names, c.Step)
+		}
+	}
+	return strings.Join(names, " ")
+}
+
+// A cancel that no call has got yet does not cut short the replay in which a deploy has added a shielded step.
+func TestPendingCancelMeetsAnAddedStep(t *testing.T) {
+	eachSDK(t, func(t *testing.T, s sdk) {
+		x := startSite(t, s)
+		kill := x.startWorker(t)
+		program := func(added ...Op) Op {
+			return guard(slices.Concat(added, []Op{wait("go"), step("think")})...).catch(step("close").shielded()).rethrow()
+		}
+		j := x.start(t, nil, program())
+		j.waitsFor("go")
+		kill()
+		j.signal("go", "")
+		j.cancel()
+		j.deploy(program(step("meter").added().shielded()))
+		x.startWorker(t)
+		if r := j.await(isDiverged); isDiverged(r) {
+			t.Fatal(r.LastError)
+		}
+		j.endsCancelled("meter close", "meter=meter1, go=, cancelled")
 	})
 }

@@ -73,7 +73,7 @@ func (c *cache[T]) get(name string, build func() T) T {
 
 func buildWorkers(t *testing.T, l *languages.Language) []sdk {
 	if l.Name == languages.Go {
-		return []sdk{{name: l.Name, command: []string{build(t, "conformance/flows/goworker")}, cancels: true}}
+		return []sdk{goWorker(t)}
 	}
 	dir, err := filepath.Abs(root)
 	check(t, err)
@@ -88,6 +88,10 @@ func buildWorkers(t *testing.T, l *languages.Language) []sdk {
 	return workers
 }
 
+func goWorker(t *testing.T) sdk {
+	return sdk{name: languages.Go, command: []string{build(t, "conformance/flows/goworker")}, cancels: true}
+}
+
 func build(t *testing.T, program string) string {
 	return programCache.get(program, func() string {
 		path, err := testtool.Build(program)
@@ -100,7 +104,8 @@ func build(t *testing.T, program string) string {
 type site struct {
 	*world
 	sdk    sdk
-	broker *brokerproc.Broker
+	broker *brokerproc.Broker // nil for a cluster
+	url    string
 	queue  *fitz.QueueClient
 	log    *workerLog  // of the worker that was started last
 	worker *os.Process // likewise
@@ -114,8 +119,15 @@ func startSiteWith(t *testing.T, s sdk, program string, args ...string) *site {
 	broker, err := brokerproc.Start(t.Context(), brokerproc.Options{Command: []string{program}, Args: args, StartTimeout: patience})
 	check(t, err)
 	t.Cleanup(broker.Close)
-	x := &site{world: startWorld(t), sdk: s, broker: broker}
-	client, err := fitz.Connect(t.Context(), x.url(), fitz.WithLimits(fitz.Limits{RequestTimeout: patience}))
+	x := connectSite(t, s, "tcp://"+broker.Address(brokerproc.TCP))
+	x.broker = broker
+	return x
+}
+
+// connectSite returns the site of a broker or cluster that is running.
+func connectSite(t *testing.T, s sdk, url string) *site {
+	x := &site{world: startWorld(t), sdk: s, url: url}
+	client, err := fitz.Connect(t.Context(), url, fitz.WithLimits(fitz.Limits{RequestTimeout: patience}))
 	check(t, err)
 	t.Cleanup(func() { _ = client.Close() })
 	x.queue = client.Queue()
@@ -127,10 +139,8 @@ func startSiteWith(t *testing.T, s sdk, program string, args ...string) *site {
 	return x
 }
 
-func (x *site) url() string { return "tcp://" + x.broker.Address(brokerproc.TCP) }
-
 // startWorker returns once a worker consumes. The test shows its log if it fails.
-func (x *site) startWorker(t *testing.T) (kill func()) { return x.startWorkerAt(t, x.url()) }
+func (x *site) startWorker(t *testing.T) (kill func()) { return x.startWorkerAt(t, x.url) }
 
 func (x *site) startWorkerAt(t *testing.T, url string) (kill func()) {
 	cmd := exec.Command(x.sdk.command[0], slices.Concat(x.sdk.command[1:], []string{url, x.listener.Addr().String()})...)
@@ -237,7 +247,18 @@ func (j *job) waitsFor(step string) {
 // completes checks the functions that were called, and what the last one's run had seen.
 func (j *job) completes(effects, trace string) {
 	j.t.Helper()
-	if r := j.end(); r.State != fitz.QueueJobStateCompleted {
+	j.endsAs(fitz.QueueJobStateCompleted, effects, trace)
+}
+
+// endsCancelled is completes for a job with a graceful cancel.
+func (j *job) endsCancelled(effects, trace string) {
+	j.t.Helper()
+	j.endsAs(fitz.QueueJobStateCancelled, effects, trace)
+}
+
+func (j *job) endsAs(state fitz.QueueJobState, effects, trace string) {
+	j.t.Helper()
+	if r := j.end(); r.State != state {
 		j.t.Fatalf("the job is %s with the error %q, after %q", r.State, r.LastError, j.effects())
 	}
 	equal(j.t, j.effects(), effects)
