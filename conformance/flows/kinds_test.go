@@ -7,30 +7,35 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	names "github.com/fitzwire/fitz/generated/go/sdk"
 )
 
 // A deploy that uses a name for another kind of call stops its job before any new effect, and a rollback continues the
-// job.
+// job.
 func TestNameOfAnotherKindOfCall(t *testing.T) {
-	const soon = 20 * time.Millisecond
+	const (
+		soon    = 20 * time.Millisecond
+		wasStep = "for a step, and this run used it for a send or a wait"
+		wasSend = "for a send, and this run used it for a step or a wait"
+		wasWait = "for a wait, and this run used it for a step or a send"
+	)
 	var list []rule
 	for _, c := range []struct {
 		old, deployed string
-		rejected      bool   // the job becomes a dead letter instead of diverging
-		reason        string // a part of the divergence's error
+		// kinds is what the error says about them. It is empty where the new call takes the stored result, and the
+		// run stops at its next step.
+		kinds string
 	}{
-		{old: "step", deployed: "wait"},
-		{old: "step", deployed: "send", rejected: true},
-		{old: "failed step", deployed: "wait", rejected: true},
-		{old: "failed step", deployed: "send", rejected: true},
-		{old: "wait", deployed: "step"},
-		{old: "wait", deployed: "send", rejected: true},
-		{old: "sleep", deployed: "step", rejected: true},
-		{old: "sleep", deployed: "send", rejected: true},
-		{old: "send", deployed: "step", rejected: true},
-		{old: "send", deployed: "wait"},
-		{old: "unfinished send", deployed: "wait", reason: "for a send, and this run used it for a step or a wait"},
+		{"step", "wait", ""},
+		{"step", "send", wasStep},
+		{"failed step", "wait", wasStep},
+		{"failed step", "send", wasStep},
+		{"wait", "step", ""},
+		{"wait", "send", wasWait},
+		{"sleep", "step", wasWait},
+		{"sleep", "send", wasWait},
+		{"send", "step", wasSend},
+		{"send", "wait", ""},
+		{"unfinished send", "wait", wasSend},
 	} {
 		list = append(list, rule{fmt.Sprintf("%s becomes %s", c.old, c.deployed), nil, func(t *testing.T, x *site) {
 			child, body := x.add(succeed, scope(step("work")))
@@ -55,21 +60,15 @@ func TestNameOfAnotherKindOfCall(t *testing.T) {
 			j.deploy(program(c.deployed, body)...)
 			j.signal("go", "")
 
-			if c.rejected {
-				j.dies(names.MessageFlowOtherKind)
-			} else if text := j.diverges("x"); !strings.Contains(text, c.reason) {
-				t.Errorf("the error %q lacks %q", text, c.reason)
+			if text := j.diverges("x"); !strings.Contains(text, c.kinds) {
+				t.Errorf("the error %q lacks %q", text, c.kinds)
 			}
 			equal(t, j.effects(), effects)
 			equal(t, strings.TrimSuffix(j.steps(), "="), steps) // go has got its empty value
 			equal(t, child.runCount(), 0)
 
 			j.deploy(old...)
-			if c.rejected {
-				check(t, x.queue.RetryDead(t.Context(), orders, j.id, nil))
-			} else {
-				j.runNow(nil)
-			}
+			j.runNow(nil)
 			equal(t, j.end().State, fitz.QueueJobStateCompleted)
 			equal(t, j.effects(), strings.TrimSpace(effects+" end"))
 		}})

@@ -223,7 +223,7 @@ func TestLongLivesSurviveKillsAndCancels(t *testing.T) {
 	const deployAt, brokerKillAt, kills = 2, 4, 2 // the first two count cancels
 	const waitingMonth = 2
 	audit := patched("audit", step("audit"))
-	meter := step("meter").added().shielded()
+	meter := step("meter").added().shielded() // so that it runs even if a kill has lost the entries after it
 	seed := chooseSeed()
 	eachSDK(t, func(t *testing.T, s sdk) {
 		t.Log("FITZ_TEST_SEED", seed)
@@ -305,7 +305,7 @@ func distinctEffects(r *record) string {
 	return strings.Join(names, " ")
 }
 
-// A cancel that no call has got yet does not cut short the replay in which a deploy has added a shielded step.
+// A cancel that no call has got yet does not cut short the replay in which a deploy has added a step.
 func TestPendingCancelMeetsAnAddedStep(t *testing.T) {
 	eachSDK(t, func(t *testing.T, s sdk) {
 		x := startSite(t, s)
@@ -318,7 +318,7 @@ func TestPendingCancelMeetsAnAddedStep(t *testing.T) {
 		kill()
 		j.signal("go", "")
 		j.cancel()
-		j.deploy(program(step("meter").added().shielded()))
+		j.deploy(program(step("meter").added()))
 		x.startWorker(t)
 		if r := j.await(isDiverged); isDiverged(r) {
 			t.Fatal(r.LastError)
