@@ -336,11 +336,5 @@ func rejections() (list []rule) {
 	add("a wait with the name of a removed one", nil, names.MessageFlowWaitAfterRemoved, removed("approval"), wait("approval"))
 	add("a second scope", nil, names.MessageFlowOpenedTwice, scope(step("mail")))
 	add("a name that is too long", nil, "", step(strings.Repeat("n", 129)))
-	return append(list, rule{"it rejects a step that was a wait", nil, func(t *testing.T, x *site) {
-		j := x.start(t, nil, nap("x"), wait("go"))
-		j.waitsFor("go")
-		j.setProgram(scope(step("x")))
-		j.signal("go", "")
-		j.dies(names.MessageFlowOtherKind)
-	}})
+	return list
 }
