@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { Commit } from '@fitzwire/client/commit';
-import { type Flow, type QueueMessage, queue } from '@fitzwire/client/queue';
+import { type Flow, FlowCancelled, type QueueMessage, queue } from '@fitzwire/client/queue';
 import { runFlow } from '@fitzwire/client/testing';
 import { Deferred, sleep } from '../src/base/clock.js';
 import type { Engine } from '../src/core/engine.js';
@@ -58,6 +58,32 @@ for (const [ending, code, reason] of [
     assert.deepEqual([settled.divergence, settled.reason], [{ missing: 'charge', called: '' }, reason]);
   });
 }
+
+for (const [change, old, deployed] of [
+  ['a step into a send', (flow) => flow.step('x', nothing), (flow) => flow.send('x', never)],
+  ['a failed step into a send', (flow) => flow.step('x', failForGood).catch(nothing), (flow) => flow.send('x', never)],
+  ['a failed step into a wait', (flow) => flow.step('x', failForGood).catch(nothing), (flow) => flow.wait('x')],
+  ['a sleep into a step', (flow) => flow.sleep('x', 0), (flow) => flow.step('x', never)],
+] satisfies [string, (flow: Flow) => Promise<unknown>, (flow: Flow) => unknown][]) {
+  test(`a deploy that turns ${change} diverges at once`, async (t) => {
+    const site = await shop(t);
+    await earlier(site, (flow) => old(flow).then(() => flow.step('next', nothing)));
+    const { outcome, divergence } = await site.run(deployed);
+    assert.deepEqual([outcome, divergence], [QueueOutcome.snooze, { missing: 'x', called: 'x' }]);
+  });
+}
+
+test('a pending cancel spares an added step only during the replay', async (t) => {
+  const site = await shop(t);
+  await earlier(site, (flow) => flow.step('charge', () => 'paid'));
+  const seen: unknown[] = [];
+  await site.run(async (flow) => {
+    await jobs.cancel(site.route, site.id, { graceful: true });
+    seen.push(await flow.step('meter', () => 'read', { added: true }), await flow.step('charge', never));
+    seen.push(await flow.step('mail', never, { added: true }).catch((error) => error instanceof FlowCancelled));
+  });
+  assert.deepEqual(seen, ['read', 'paid', true]);
+});
 
 test('code may snooze its job before an earlier call', async (t) => {
   const site = await shop(t);

@@ -14,7 +14,7 @@ import { chainOf } from './causes.js';
 import type { Call } from './flow_calls.js';
 import { cancelledFailure } from './flow_cancel.js';
 import { type Deadline, deadlineAfter, deadlineAt, deadlineOf } from './flow_deadlines.js';
-import { FlowCancelled, Unreplayable } from './flow_errors.js';
+import { FlowCancelled, OtherKind, Unreplayable } from './flow_errors.js';
 import type { Failure, NewFailure } from './flow_failures.js';
 import { Invocation } from './flow_functions.js';
 import type { Entry } from './flow_journal.js';
@@ -59,7 +59,7 @@ export interface FlowSignal<T = unknown, Name extends string = string> {
 type StepResult = { readonly value: StoredValue } | Failure;
 
 /** Gets the value of a step that has none, after the read that precedes its function. */
-type Produce<T> = (read: QueueStepsReply) => Promise<Tried<T>>;
+type Produce<T> = (read: QueueStepsReply, shield: boolean) => Promise<Tried<T>>;
 
 /**
  * The calls of a flow, which a message's `flow` passes to its function. Each takes a step by name. Names are counted,
@@ -153,12 +153,12 @@ export class Flow {
     return this.#run.call(String(name), async (call) => {
       checkFunction(fn);
       checkFlowOptions(options, stepOptionNames);
-      const { attempts, timeoutMs, added, shield } = checkStepOptions(options);
-      const settings = { attempts, timeoutMs, added, shield: shield || this.#shield, type: options.type };
+      const settings = { ...checkStepOptions(options), type: options.type };
       if (typeof (options.added ?? false) !== 'boolean') throw invalid('added must be true or false');
       if (typeof (options.shield ?? false) !== 'boolean') throw invalid('shield must be true or false');
       const step = this.#names.step(name);
-      return await this.#step(call, step, () => new Tries(this.#run, step, fn, settings).perform(), settings, true);
+      const produce: Produce<T> = (_, shield) => new Tries(this.#run, step, fn, { ...settings, shield }).perform();
+      return await this.#step(call, step, produce, settings, true);
     });
   }
 
@@ -174,14 +174,16 @@ export class Flow {
     const values = new FlowValues(options.type);
     const entered = run.enter(call.name, step, 'call');
     const entry = options.added ? undefined : entered;
-    const prepare = run.preparation(call, step, entry, options.shield);
+    // A cancel in the middle of a replay would keep the run from reaching the other entries, so it would diverge.
+    const shield = options.shield || this.#shield || (options.added && run.journal.holdsCalls);
+    const prepare = run.preparation(call, step, entry, shield);
     const listed = run.store.listed.get(step);
     const isStray = listed?.closed || !hasEffect ? undefined : await run.branches.watch(call);
     const read = listed?.closed ? { steps: [listed] } : await prepare();
     if (read === undefined) return await this.#failAnew(call, step, cancelledFailure());
     let result = resultOf(read.steps[0]);
     if (result === undefined) {
-      const tried = await run.runFunction(step, () => produce(read));
+      const tried = await run.runFunction(step, () => produce(read, shield));
       if ('failure' in tried) return await this.#failAnew(call, step, tried);
       if (isStray?.()) run.reportStrayStep(step);
       const stored = values.encode(step, tried.value).then((bytes) => run.store.setValue(step, bytes));
@@ -458,7 +460,7 @@ export class Flow {
     const run = this.#run;
     const listed = run.store.listed.get(name);
     if (listed?.cancelled) throw new FlowCancelled(name);
-    if (listed?.failure !== undefined) throw new Unreplayable(name, flowOtherKindMessage);
+    if (listed?.failure !== undefined) throw new OtherKind(name);
     if (listed?.closed) return listed.timedOut ? undefined : listed;
     await run.failures.store(() => run.check());
     run.check();
@@ -520,7 +522,7 @@ function resultOf(step: QueueStep | undefined): StepResult | undefined {
   if (step?.failure !== undefined) return { failure: step.failure };
   if (step !== undefined && hasValue(step)) return { value: step };
   if (step === undefined || (step.jobs === 0 && step.state === QueueStepState.open)) return undefined;
-  throw new Unreplayable(step.name, flowOtherKindMessage);
+  throw new OtherKind(step.name);
 }
 
 function storedCancellation(step: QueueStep): Failure {
@@ -541,7 +543,7 @@ function incompleteMark(step: string): string {
 function isSent(step: QueueStep | undefined): boolean {
   if (step === undefined) return false;
   if (step.jobs > 0) return true;
-  if (hasValue(step) || step.timedOut) throw new Unreplayable(step.name, flowOtherKindMessage);
+  if (hasValue(step) || step.timedOut || step.failure !== undefined) throw new OtherKind(step.name);
   return step.state === QueueStepState.done;
 }
 

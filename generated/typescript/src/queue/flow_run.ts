@@ -28,7 +28,7 @@ import { chainOf } from './causes.js';
 import { awaitFlowCode, StrayBranches } from './flow_awaits.js';
 import { type Call, FlowCalls } from './flow_calls.js';
 import { FlowCancellation } from './flow_cancel.js';
-import { type CallFailure, FlowCancelled, isCallFailure, Unreplayable } from './flow_errors.js';
+import { type CallFailure, FlowCancelled, isCallFailure, OtherKind, Unreplayable } from './flow_errors.js';
 import { FlowFailures } from './flow_failures.js';
 import { FlowFunctions } from './flow_functions.js';
 import { type CallKind, type Entry, FlowJournal } from './flow_journal.js';
@@ -173,6 +173,13 @@ export class FlowRun {
     this.#handling.diverge(error, divergence, failed === undefined ? '' : reasonOf(failed.error));
     this.#endWith(error, true);
     return error;
+  }
+
+  /** Diverges at a step if the listing has an entry for it, and reports whether that has ended the scope. */
+  #divergeAt(step: string): boolean {
+    const listed = this.store.listed.get(step);
+    if ((listed?.call ?? listed?.waitCall) === undefined) return false;
+    return this.#diverge({ missing: step, called: step }) !== undefined;
   }
 
   /** Throws if the job may not be completed, because the run has not repeated a call of an earlier one. */
@@ -322,6 +329,7 @@ export class FlowRun {
   /** Ends the scope with the error of a request or a send's function, or rejects an invalid call. */
   fail(error: unknown, name?: string): void {
     if (this.#end !== undefined || (error !== undefined && error === this.#closedError)) return;
+    if (error instanceof OtherKind && this.#divergeAt(error.step)) return;
     if (error instanceof Unreplayable) return void this.#reject(error.message);
     const own = chainOf(error).find((one) => one instanceof FitzError) as FitzError | undefined;
     if (codeOf(own) === 'config.invalid' || codeOf(own) === 'queue.bad_request') {

@@ -1,5 +1,5 @@
 import { quote } from '../base/logging.js';
-import { flowCancelledMessage, flowStillRunningMessage } from '../gen/defaults.js';
+import { flowCancelledMessage, flowOtherKindMessage, flowStillRunningMessage } from '../gen/defaults.js';
 import type { QueueStepFailure } from '../gen/queue_methods.js';
 
 /**
@@ -93,5 +93,15 @@ export function isCallFailure(error: unknown): error is CallFailure {
 export class Unreplayable extends Error {
   constructor(step: string, sentence: string) {
     super(`step ${quote(step)} ${sentence}`);
+  }
+}
+
+/** A call has met a stored step of another kind. If an earlier run has made that step, the flow diverges instead. */
+export class OtherKind extends Unreplayable {
+  readonly step: string;
+
+  constructor(step: string) {
+    super(step, flowOtherKindMessage);
+    this.step = step;
   }
 }
