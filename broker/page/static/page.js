@@ -1651,7 +1651,7 @@ function randomHex(bytes) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.6.0";
-var specFingerprint = 0xc44480e6d1a9470bn;
+var specFingerprint = 0xb338ec10d770b192n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
