@@ -163,7 +163,7 @@ func expectContents(t *testing.T, formats store.History, dir, fixture string) {
 			}
 			if probe == 0 {
 				got = slices.Concat(got, readControl(s), readSharing(s), readPassing(s), readSteering(s), readFlows(s), readStates(s),
-					readHistory(s), readResults(s), readJournals(s), readRevocations(s), readFrozen(s))
+					readHistory(s), readResults(s), readJournals(s), readLives(s), readRevocations(s), readFrozen(s))
 			}
 			if probe == probes[len(probes)-1] {
 				c := s.dial(familyNumbers[0])

@@ -65,7 +65,7 @@ func (w *workload) each(s site, part func(*family)) {
 func (w *workload) finish(s site) {
 	w.files = slices.Concat(w.files, writeFiles(s, fileFamilies[1]), writeControl(s), writeSharing(s), writePassing(s),
 		w.writeSteering(s), writeFlows(s), writeScope(s), writeStates(s), writeHistory(s), writeResults(s),
-		writeJournals(s), writeRevocations(s), writeFrozen(s))
+		writeJournals(s), writeLives(s), writeRevocations(s), writeFrozen(s))
 	w.each(s, (*family).writeSecond)
 	w.awaitOccurrence(s)
 	w.each(s, (*family).leaveInFlight)
