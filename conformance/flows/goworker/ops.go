@@ -22,6 +22,7 @@ type op struct {
 	Attempts, Limit   int
 	Added, Block      bool
 	Shield            bool
+	ViaShielded       bool  `json:"via_shielded"`
 	UntilMs           int64 `json:"until_ms"`
 	TimeoutMs         int64 `json:"timeout_ms"`
 	CancelAfterMs     int64 `json:"cancel_after_ms"`
@@ -45,6 +46,14 @@ type run struct {
 }
 
 func (r *run) note(entries ...string) { r.trace = append(r.trace, entries...) }
+
+// flowOf returns the flow on which an op makes its call.
+func (r *run) flowOf(o op) *fitz.Flow {
+	if o.ViaShielded {
+		return r.flow.Shielded()
+	}
+	return r.flow
+}
 
 // fork returns a copy for another goroutine.
 func (r *run) fork() *run {
@@ -116,23 +125,23 @@ func (r *run) now(ctx context.Context) error {
 
 func (r *run) sleep(ctx context.Context, o op) error {
 	if o.UntilMs != 0 {
-		return r.flow.SleepUntil(ctx, o.Name, o.until())
+		return r.flowOf(o).SleepUntil(ctx, o.Name, o.until())
 	}
-	return r.flow.Sleep(ctx, o.Name, o.timeout())
+	return r.flowOf(o).Sleep(ctx, o.Name, o.timeout())
 }
 
 func (r *run) wait(ctx context.Context, o op) (*fitz.FlowSignal[string], error) {
 	if o.UntilMs != 0 {
-		return fitz.WaitUntil[string](ctx, r.flow, o.Name, o.until())
+		return fitz.WaitUntil[string](ctx, r.flowOf(o), o.Name, o.until())
 	}
-	return fitz.Wait[string](ctx, r.flow, o.Name, o.timeout())
+	return fitz.Wait[string](ctx, r.flowOf(o), o.Name, o.timeout())
 }
 
 func (r *run) first(ctx context.Context, o op) (*fitz.FlowSignal[string], error) {
 	if o.UntilMs != 0 {
-		return fitz.FirstUntil[string](ctx, r.flow, o.Names, o.until())
+		return fitz.FirstUntil[string](ctx, r.flowOf(o), o.Names, o.until())
 	}
-	return fitz.First[string](ctx, r.flow, o.Names, o.timeout())
+	return fitz.First[string](ctx, r.flowOf(o), o.Names, o.timeout())
 }
 
 func pause(ctx context.Context, o op) error {
@@ -182,7 +191,7 @@ func (r *run) step(ctx context.Context, o op) error {
 	before := r.fork()
 	work := func(ctx context.Context) (string, error) { return before.fork().work(ctx, o) }
 	options := &fitz.StepOptions{Attempts: o.Attempts, Timeout: o.timeout(), Added: o.Added, Shield: o.Shield}
-	value, err := fitz.Step(limited, r.flow, o.Name, work, options)
+	value, err := fitz.Step(limited, r.flowOf(o), o.Name, work, options)
 	if o.CancelAfterMs > 0 && errors.Is(err, context.DeadlineExceeded) {
 		r.note(o.Name + "=cancelled")
 		return r.all(ctx, o.Catch)
@@ -321,7 +330,7 @@ func (r *run) concurrently(ctx context.Context, o op) error {
 }
 
 func (r *run) send(ctx context.Context, o op) error {
-	return r.flow.Send(ctx, o.Name, func(ctx context.Context, parent *fitz.QueueParent) error {
+	return r.flowOf(o).Send(ctx, o.Name, func(ctx context.Context, parent *fitz.QueueParent) error {
 		if o.ForgetParent {
 			return nil
 		}

@@ -31,6 +31,13 @@ var (
 // A run that does not has diverged, and its job is delayed until the code is rolled back or corrected. A changed
 // handler says what it means with Patched, Removed and the option Added.
 type Flow struct {
+	*flowRun
+	// shield is set in the view that Shielded returns.
+	shield bool
+}
+
+// flowRun is the state of a run, which a Flow shares with its shielded view.
+type flowRun struct {
 	job    *job
 	queue  *QueueClient
 	opener string                    // the ID of the goroutine that runs the body
@@ -86,7 +93,7 @@ type Flow struct {
 // (queue_wait_join_max), so that an undo never overtakes the work that it undoes.
 //
 // After a graceful cancel of the job, the calls in progress or else the next one return a *FlowCancelled. body may then
-// clean up with further calls.
+// clean up with further calls. Make them on Flow.Shielded, so that a cancel which arrives meanwhile skips none.
 //
 // Any other error of a call means that the flow has ended, and body should return it. No further step or child begins,
 // and Flow returns that error whatever body does:
@@ -143,11 +150,11 @@ func (m *QueueMessage) openFlow(ctx context.Context) (*Flow, error) {
 	if d.job == nil {
 		return nil, in(sdk.OpQueueProcess, d.route, invalid(errFlowNeedsHandler))
 	}
-	f := &Flow{
+	f := &Flow{flowRun: &flowRun{
 		job: d.job, queue: serviceOf[*QueueClient](d.session.engine), opener: goroutineID(),
 		listed: map[string]wire.QueueStep{}, storing: make(chan struct{}, 1), functions: map[string]bool{},
 		positions: map[string]int{}, given: ctx, graceful: flowCancel{due: make(chan struct{})},
-	}
+	}}
 	f.newFailures = failureHold{flow: f, busy: map[*flowCall]bool{}}
 	f.order.flow = f
 	f.ctx, f.cancel = context.WithCancelCause(ctx)

@@ -15,7 +15,8 @@ import (
 )
 
 // FlowCancelled is the error of a flow's calls that are in progress when its job gets a graceful cancel, or else of its
-// next call. Steps with the option Shield never fail with it. It is no *StepFailed, so a fallback does not react to it.
+// next call. The option Shield and Flow.Shielded protect calls from it. It is no *StepFailed, so a fallback does not
+// react to it.
 //
 // The flow continues: its later calls run as usual, and are its clean-up. Every later run gets the same error from the
 // same calls. The job ends as cancelled when the handler returns nil or this error, which may be wrapped. Joined with
@@ -35,6 +36,20 @@ func (e *FlowCancelled) Error() string {
 		text += ". " + sdk.MessageFlowStillRunning
 	}
 	return text
+}
+
+// Shielded returns a view of the flow whose steps, sends, waits and sleeps a graceful cancel does not cancel, and whose
+// children get no cancel. The cancel waits for the next call on the flow itself. Use the view for a clean-up or an undo,
+// which a cancel that arrives meanwhile must not cut short.
+//
+// Shielded sends nothing. The view shares the flow's names, results and end, and its other calls behave as on the flow.
+// Its wait still fails with a *FlowCancelled if a concurrent call does, because no clean-up could begin during a wait.
+func (f *Flow) Shielded() *Flow { return &Flow{flowRun: f.flowRun, shield: true} }
+
+// shieldsWait reports whether a wait's request has a shield. It has none if the handler has got a FlowCancelled during
+// the wait, so that the broker cancels the wait too.
+func (f *Flow) shieldsWait(w *flowWait) bool {
+	return f.shield && (w.cleansUp || !f.graceful.seen.Load())
 }
 
 // errCancelDue is the result of a read that the broker has rejected because of a graceful cancel. It never reaches the

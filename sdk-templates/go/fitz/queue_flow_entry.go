@@ -36,10 +36,10 @@ func (c *flowCall) stepsRequest() wire.QueueStepsRequest {
 }
 
 // journaledRequest is stepsRequest with the call's entry and the other fields of that capability.
-func (c *flowCall) journaledRequest(shield, stopping bool) wire.QueueStepsRequest {
+func (c *flowCall) journaledRequest(stopping bool) wire.QueueStepsRequest {
 	request := c.stepsRequest()
 	request.Call, request.HasCall = c.entry, !c.added
-	request.Shield, request.HasShield = shield, shield
+	request.Shield, request.HasShield = c.shield, c.shield
 	request.Stopping, request.HasStopping = stopping, stopping
 	return request
 }
@@ -47,12 +47,16 @@ func (c *flowCall) journaledRequest(shield, stopping bool) wire.QueueStepsReques
 // readBeforeFunction is read for a function that would begin next. It fails with errCancelDue if a graceful cancel
 // forbids that, and ends the scope if another worker takes over.
 func (c *flowCall) readBeforeFunction() (QueueStep, error) {
-	return c.read(c.journaledRequest(c.shield, c.flow.isStopping()))
+	return c.read(c.journaledRequest(c.flow.isStopping()))
 }
 
 // readAfterFunction is read for a send whose function has run, so that nothing is left to cancel or to hand over.
 func (c *flowCall) readAfterFunction() (QueueStep, error) {
-	return c.read(c.journaledRequest(true, false))
+	step, err := c.read(c.journaledRequest(false))
+	if err == errCancelDue { // only a step without a result or jobs gets that answer
+		return QueueStep{State: QueueStepStateOpen}, nil
+	}
+	return step, err
 }
 
 // read stores the call's entry, and returns its step from the broker. One that does not exist is open. A broker without
@@ -94,7 +98,7 @@ func (c *flowCall) read(request wire.QueueStepsRequest) (QueueStep, error) {
 // it. It ignores errors: the renewals notice a lost reservation, and the step's result carries the entry again.
 func (c *flowCall) resendEntry(ctx context.Context) {
 	j := c.flow.job
-	e, request := j.consumer.engine, c.journaledRequest(true, false)
+	e, request := j.consumer.engine, c.journaledRequest(false)
 	for {
 		s, err := e.ready(ctx, 0, never)
 		if err != nil {

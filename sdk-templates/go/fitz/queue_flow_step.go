@@ -134,7 +134,7 @@ type flowCall struct {
 func (f *Flow) beginCall(
 	ctx context.Context, name string, o StepOptions, claim func(name string, inOpener bool) (step, sentence string),
 ) (_ *flowCall, err error) {
-	c := &flowCall{flow: f, ctx: ctx, name: name, began: f.order.now(), counted: true, shield: o.Shield}
+	c := &flowCall{flow: f, ctx: ctx, name: name, began: f.order.now(), counted: true, shield: o.Shield || f.shield}
 	c.failures, err = f.admit(ctx, name, func(inOpener bool) (sentence string) {
 		c.step, sentence = claim(name, inOpener)
 		c.journaledCall = journaledCall{key: callKey{c.step, false}, added: o.Added, threaded: !inOpener}

@@ -284,6 +284,7 @@ func (f *Flow) await(w *flowWait, call *journaledCall) (waitResult, error) {
 		Name: w.step, Any: w.anyOf, HasAny: w.anyOf != nil, ResetAttempts: true, HasResetAttempts: true,
 	}
 	w.waitLimit.addTo(&request)
+	request.Shield = f.shieldsWait(w)
 	reply, err := j.sendAwait(f.ctx, request, f.longestStay(), call)
 	if reply.Stayed {
 		f.noteStay()

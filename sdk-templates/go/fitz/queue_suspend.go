@@ -14,13 +14,14 @@ import (
 var errWaitInFlight = errors.New("the handler returned during its flow's wait")
 
 // sendAwait sends AWAIT_STEP, and fails with job.suspended unless the run continues. Only the first request offers to
-// stay, if stay is positive. call is nil for a wait without an entry.
+// stay, if stay is positive. call is nil for a wait without an entry. A broker without journals gets no shield.
 func (j *job) sendAwait(
 	ctx context.Context, request wire.QueueAwaitStepRequest, stay time.Duration, call *journaledCall,
 ) (reply wire.QueueAwaitStepReply, _ error) {
 	e, op := j.session.engine, &sdk.QueueAwaitStepOperation
 	request.Route, request.MessageID, request.Token = j.route, j.id, j.token
 	send := func(ctx context.Context) error {
+		request.HasShield = request.Shield && e.latestSession().has(wire.CapFlowJournal)
 		if offered := stay; offered > 0 {
 			stay = 0
 			return j.askToStay(ctx, request, offered, &reply)

@@ -100,6 +100,9 @@ class AsyncRun:
         assert self.scope is not None
         return self.scope
 
+    def flow_of(self, op: Op) -> fitzwire.Flow:
+        return self.flow.shielded() if op.get("via_shielded") else self.flow
+
     async def run(self, ops: list[Op]) -> None:
         for op in ops:
             await getattr(self, f"op_{op['op']}")(op)
@@ -123,7 +126,7 @@ class AsyncRun:
 
         try:
             async with asyncio.timeout(seconds(op, "cancel_after_ms")):
-                value = await self.flow.step(name, function, str, **options_of(op))
+                value = await self.flow_of(op).step(name, function, str, **options_of(op))
         except TimeoutError:
             self.trace.append(f"{name}=cancelled")
             await self.run(op.get("catch", []))
@@ -198,16 +201,16 @@ class AsyncRun:
 
     async def op_sleep(self, op: Op) -> None:
         if (end := until(op)) is not None:
-            await self.flow.sleep_until(op["name"], end)
+            await self.flow_of(op).sleep_until(op["name"], end)
         else:
-            await self.flow.sleep(op["name"], seconds(op) or 0)
+            await self.flow_of(op).sleep(op["name"], seconds(op) or 0)
 
     async def op_wait(self, op: Op) -> None:
-        signal = await self.flow.wait(op["name"], seconds(op), until=until(op), type=str)
+        signal = await self.flow_of(op).wait(op["name"], seconds(op), until=until(op), type=str)
         self.trace.append(received(op["name"], signal))
 
     async def op_first(self, op: Op) -> None:
-        signal = await self.flow.first(op["names"], seconds(op), until=until(op), type=str)
+        signal = await self.flow_of(op).first(op["names"], seconds(op), until=until(op), type=str)
         self.trace.append(received("first", signal))
 
     async def op_send(self, op: Op) -> None:
@@ -215,7 +218,7 @@ class AsyncRun:
             for batch in batches_of(op):
                 await self.client.queue.send_many(CHILDREN, batch, parent=parent, allow_failure=op.get("allow_failure"))
 
-        await self.flow.send(op["name"], function)
+        await self.flow_of(op).send(op["name"], function)
 
     async def op_results(self, op: Op) -> None:
         self.trace.append(f"{op['name']}={','.join(child.state for child in await self.flow.results(op['name']))}")
@@ -246,6 +249,9 @@ class BlockingRun:
         assert self.scope is not None
         return self.scope
 
+    def flow_of(self, op: Op) -> sync.Flow:
+        return self.flow.shielded() if op.get("via_shielded") else self.flow
+
     def run(self, ops: list[Op]) -> None:
         for op in ops:
             getattr(self, f"op_{op['op']}")(op)
@@ -261,7 +267,7 @@ class BlockingRun:
             self.run(op.get("body", []))
             return value_of(ask_blocking(self.world, question, None if op.get("stubborn") else self.scope))
 
-        value = self.flow.step(name, function, str, **options_of(op))
+        value = self.flow_of(op).step(name, function, str, **options_of(op))
         self.trace.append(f"{name}={value}")
 
     def op_pause(self, op: Op) -> None:
@@ -330,16 +336,16 @@ class BlockingRun:
 
     def op_sleep(self, op: Op) -> None:
         if (end := until(op)) is not None:
-            self.flow.sleep_until(op["name"], end)
+            self.flow_of(op).sleep_until(op["name"], end)
         else:
-            self.flow.sleep(op["name"], seconds(op) or 0)
+            self.flow_of(op).sleep(op["name"], seconds(op) or 0)
 
     def op_wait(self, op: Op) -> None:
-        signal = self.flow.wait(op["name"], seconds(op), until=until(op), type=str)
+        signal = self.flow_of(op).wait(op["name"], seconds(op), until=until(op), type=str)
         self.trace.append(received(op["name"], signal))
 
     def op_first(self, op: Op) -> None:
-        signal = self.flow.first(op["names"], seconds(op), until=until(op), type=str)
+        signal = self.flow_of(op).first(op["names"], seconds(op), until=until(op), type=str)
         self.trace.append(received("first", signal))
 
     def op_send(self, op: Op) -> None:
@@ -347,7 +353,7 @@ class BlockingRun:
             for batch in batches_of(op):
                 self.client.queue.send_many(CHILDREN, batch, parent=parent, allow_failure=op.get("allow_failure"))
 
-        self.flow.send(op["name"], function)
+        self.flow_of(op).send(op["name"], function)
 
     def op_results(self, op: Op) -> None:
         self.trace.append(f"{op['name']}={','.join(child.state for child in self.flow.results(op['name']))}")

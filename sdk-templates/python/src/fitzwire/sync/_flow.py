@@ -7,6 +7,7 @@ import queue
 import threading
 from collections.abc import Awaitable, Callable, Iterable
 from contextvars import ContextVar
+from copy import copy
 from datetime import datetime, timedelta
 from functools import partial
 from typing import Any, Final, NoReturn, TypeAlias, TypeVar, assert_never, overload
@@ -92,6 +93,13 @@ class Flow(generated.Flow, Handle[Run]):
         super().__init__(inner)
         self._cancelled = cancelled
         self._thread = threading.current_thread()
+        self._shield = False
+
+    def shielded(self) -> Flow:
+        """Returns a view of the flow whose calls a graceful cancel does not cancel: see `fitzwire.Flow.shielded`."""
+        view = copy(self)  # it keeps the thread that has opened the flow
+        view._shield = True
+        return view
 
     @property
     def cancelled(self) -> threading.Event:
@@ -113,7 +121,7 @@ class Flow(generated.Flow, Handle[Run]):
 
         def call(here: Start, ordered: bool) -> Awaitable[T]:
             start = in_thread if options.get("timeout") else here
-            return self._inner.step(name, awaiting(start, fn), closure, type, options, ordered)
+            return self._inner.step(name, awaiting(start, fn), closure, type, options, self._shield, ordered)
 
         return self._serve(call)
 
@@ -132,7 +140,7 @@ class Flow(generated.Flow, Handle[Run]):
     def send(self, name: str, fn: Callable[[QueueParent], object]) -> None:
         """Calls fn in this thread to send children, unless an earlier run has: see `fitzwire.Flow.send`."""
         closure = Closure(name, fn)
-        self._serve(lambda here, ordered: self._inner.send(name, awaiting(here, fn), closure, ordered))
+        self._serve(lambda here, ordered: self._inner.send(name, awaiting(here, fn), closure, self._shield, ordered))
 
     @overload
     def wait(
@@ -163,7 +171,7 @@ class Flow(generated.Flow, Handle[Run]):
         type: Kind[T] | None = None,
     ) -> FlowSignal[Any] | None:
         """Waits for a signal or for children, and returns None after the timeout: see `fitzwire.Flow.wait`."""
-        return self._serve(lambda _, ordered: self._inner.wait(name, timeout, until, type, ordered))
+        return self._serve(lambda _, ordered: self._inner.wait(name, timeout, until, type, self._shield, ordered))
 
     @overload
     def first(
@@ -194,15 +202,15 @@ class Flow(generated.Flow, Handle[Run]):
         type: Kind[T] | None = None,
     ) -> FlowSignal[Any] | None:
         """Waits like `wait` for whichever of several names is done first. The others remain for later waits."""
-        return self._serve(lambda _, ordered: self._inner.first(names, timeout, until, type, ordered))
+        return self._serve(lambda _, ordered: self._inner.first(names, timeout, until, type, self._shield, ordered))
 
     def sleep(self, name: str, duration: Seconds | timedelta) -> None:
         """Suspends the job like `wait`, until the duration has passed or a signal with the name arrives."""
-        self._serve(lambda _, ordered: self._inner.sleep(name, duration, ordered))
+        self._serve(lambda _, ordered: self._inner.sleep(name, duration, self._shield, ordered))
 
     def sleep_until(self, name: str, time: datetime) -> None:
         """Sleeps until a time on the job's clock. The time needs a time zone, and one in the past returns at once."""
-        self._serve(lambda _, ordered: self._inner.sleep_until(name, time, ordered))
+        self._serve(lambda _, ordered: self._inner.sleep_until(name, time, self._shield, ordered))
 
     def now(self) -> datetime:
         """Returns the time on the job's clock when a run first made this call: see `fitzwire.Flow.now`."""

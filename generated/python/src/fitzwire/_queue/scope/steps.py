@@ -27,28 +27,13 @@ from .failures import Failure, cancellation_of, details
 from .journal import Call
 from .order import Arrival
 from .requests import has_value
+from .result import Result
 from .running import Barrier
 from .tries import Function, Limits, Try
 from .values import Values
 
 if TYPE_CHECKING:
     from .run import Run
-
-
-class Result(asyncio.Future[bytes | Failure]):
-    """Reports its cancellation at once, because the handler's next call can begin in the same turn."""
-
-    on_cancel: Callable[[], None] | None = None
-    is_protected: Callable[[], bool] | None = None
-    """Tells whether the caller's present cancellation is to be ignored."""
-
-    def cancel(self, msg: Any | None = None) -> bool:
-        if self.is_protected is not None and self.is_protected():
-            return True
-        cancelled = super().cancel(msg)
-        if self.on_cancel is not None:
-            self.on_cancel()
-        return cancelled
 
 
 def stored_failure(step: QueueStep) -> Failure | None:
@@ -201,7 +186,7 @@ class StepCall:
         self._limits = limits
         self._admission = admission
         self._results_before = run.order.returned
-        self._result = Result()
+        self._result = Result[bytes | Failure]()
         self._was_stray = False  # when the scope's end cancelled the caller
         self._worker: asyncio.Task[None] | None = None  # a step that is answered from the listing has none
         self._stop_timer: Callable[[], None] | None = None  # for a step that SDK 0.5.0 has abandoned
@@ -213,8 +198,8 @@ class StepCall:
         else:
             self._worker = run.life.spawn(step, self._work)
         self._result.on_cancel = self._cancel
-        if self._admission.is_clean_up:
-            self._result.is_protected = self._is_protected
+        if self._admission.shield:
+            run.protect_clean_up(self._result)
         try:
             result = await run.life.receive(self._result)
         except asyncio.CancelledError:
@@ -226,13 +211,6 @@ class StepCall:
             run.order.note_returned(step, self._admission.call)
             return self._values.decode(step, result, "queue.steps")
         raise self._admission.error_of(result)
-
-    def _is_protected(self) -> bool:
-        """Whether a `TaskGroup` would cut this clean-up short, because that of another task has finished first."""
-        run = self._run
-        return (
-            not self._result.done() and run.life.is_live() and run.cancellation.aborts_clean_up(self._admission.caller)
-        )
 
     def _finish(self, worker: asyncio.Task[None] | None) -> None:
         """Ends the call, only once. Later functions still wait for the worker, if one is given."""
@@ -352,9 +330,9 @@ def is_bad_request(error: BaseException | None) -> bool:
 SENT: Final = b""
 
 
-async def send(run: Run, step: str, fn: Callable[[QueueParent], Any], ordered: bool) -> None:
+async def send(run: Run, step: str, fn: Callable[[QueueParent], Any], ordered: bool, shield: bool) -> None:
     """Sends children unless the step has them. A cancelled send continues, because its name counts as sent."""
-    result, admission = Result(), Admission(run, step, ordered)
+    result, admission = Result[bytes | Failure](), Admission(run, step, ordered, shield=shield)
     mark = f"incomplete:{step}"  # its failure records that the send lacks some of its children (Q-176)
     if mark in run.listed and run.listed[mark].failure is not None:
         raise Rejected(step, FLOW_SENT_IN_PART_MESSAGE)
@@ -388,6 +366,8 @@ async def send(run: Run, step: str, fn: Callable[[QueueParent], Any], ordered: b
         run.order.offer(result, mark_of_cancel or SENT, run.positions[step], admission.is_exempt(run.positions[step]))
     else:
         worker = run.life.spawn(step, work)
+    if shield:
+        run.protect_clean_up(result)
     try:
         outcome = await run.life.receive(result)
     except asyncio.CancelledError:

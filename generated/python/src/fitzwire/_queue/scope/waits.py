@@ -25,6 +25,7 @@ from .errors import CancelDue, Rejected, Stopped
 from .failures import cancellation_of
 from .journal import Call
 from .requests import WaitLimit
+from .result import Result
 
 if TYPE_CHECKING:
     from .run import Run
@@ -44,7 +45,7 @@ class EndingCall:
         self._run = run
         self._step = step
         self._caller = asyncio.current_task()
-        self._result: asyncio.Future[Received | None] = asyncio.get_running_loop().create_future()
+        self._result = Result[Received | None]()
         """None stands for a graceful cancel."""
 
     async def _join_calls(self) -> None:
@@ -83,9 +84,10 @@ class EndingCall:
 class WaitCall(EndingCall):
     """One wait. It is the same whether its step is listed or not, apart from the request."""
 
-    def __init__(self, run: Run, step: str, limit: WaitLimit, ordered: bool) -> None:
+    def __init__(self, run: Run, step: str, limit: WaitLimit, ordered: bool, shield: bool) -> None:
         super().__init__(run, step)
         self._ordered = ordered
+        self._shield = shield
         self._limit = limit
         self._call = Call(step, True)
         self._entry = run.journal.enter(self._call, not ordered)
@@ -125,6 +127,8 @@ class WaitCall(EndingCall):
 
         run.life.spawn(self._step, work, is_wait=True)
         run.waits[self._step] = self  # stays if the wait is cancelled (Q-176)
+        if self._shield:
+            run.protect_clean_up(self._result)
         received = await run.life.receive(self._result)
         if run.waits.pop(self._step, None) is not None:  # or `cancel_beside` has ended it, and no entry may follow it
             run.order.note_returned(self._step if received is None else received.step, self._call)
@@ -186,7 +190,8 @@ class WaitCall(EndingCall):
             raise Rejected(self._step, FLOW_TIMER_BESIDE_WAIT_MESSAGE)
         # A suspension would stop other branches and timers, so a stay would change what the code does.
         may_stay = may_suspend and self._ordered and not pauses and not run.life.has_outer_timer
-        reply = await run.requests.await_step(step, limit, any_of, self._entry if is_own else None, may_stay)
+        entry = self._entry if is_own else None
+        reply = await run.requests.await_step(step, limit, any_of, entry, may_stay, self._shield)
         # Valid code looks the same if it joins the wait later or through an event, so this is only reported.
         if reply.state is QueueAwaitState.SUSPENDED and pauses:
             run.warnings.suspended_in_background(self._step, FLOW_BACKGROUND_WAIT_MESSAGE)

@@ -39,12 +39,24 @@ class Flow(generated.Flow):
     but can begin no step. A call that could not be replayed makes the job a dead letter that says what to write.
 
     A graceful cancel of the job raises `FlowCancelled` in the calls that are in progress, or else in the next one. The
-    calls after that run as usual, so clean up in `finally`, with steps that have `shield`. Put that `finally` around a
+    calls after that run as usual, so clean up in `finally`, with calls on `shielded()`. Put that `finally` around a
     `gather`, because the block does not wait for the other branches of one that has failed.
     """
 
-    def __init__(self, run: Run) -> None:
+    def __init__(self, run: Run, shield: bool = False) -> None:
         self._run = run
+        self._shield = shield
+
+    def shielded(self) -> Flow:
+        """Returns a view of the flow whose steps, sends, waits and sleeps a graceful cancel does not cancel.
+
+        Its children get no cancel either. The cancel waits for the next call on the flow itself. Use the view for a
+        clean-up or an undo, which a cancel that arrives meanwhile must not cut short.
+
+        It sends nothing. The view shares the flow's names, results and end, and its other calls behave as on the flow.
+        Its wait still raises `FlowCancelled` if a concurrent call does, because no clean-up could begin during a wait.
+        """
+        return Flow(self._run, shield=True)
 
     # `step` and `send` are plain functions, so that they see their function's variables when they are called.
     # mypy cannot infer T from the union in FlowFunction, so each of its members has an overload.
@@ -91,7 +103,7 @@ class Flow(generated.Flow):
         No try follows a `FinalError`. At its timeout, a function in `asyncio.to_thread` is cancelled only after a
         further 5 s, because its thread cannot be stopped. Do not use `added` to rename a step.
         """
-        return self._run.step(name, fn, Closure(name, fn), type, options)
+        return self._run.step(name, fn, Closure(name, fn), type, options, self._shield)
 
     async def patched(self, name: str) -> bool:
         """Returns whether this job takes the code that a deploy has added here.
@@ -116,7 +128,7 @@ class Flow(generated.Flow):
         fn passes its argument as `parent` to one send, batch or commit. A batch may be empty. fn is not retried:
         its error ends the flow and leaves the block.
         """
-        return self._run.send(name, fn, Closure(name, fn))
+        return self._run.send(name, fn, Closure(name, fn), self._shield)
 
     @overload
     async def wait(
@@ -157,7 +169,7 @@ class Flow(generated.Flow):
         100 years (queue_flow_wait_ms_max). In its place, `until` ends the wait at a time on the job's clock, which
         `now` reads. That time needs a time zone, and one in the past ends the wait at once.
         """
-        return await self._run.wait(name, timeout, until, type)
+        return await self._run.wait(name, timeout, until, type, self._shield)
 
     @overload
     async def first(
@@ -188,15 +200,15 @@ class Flow(generated.Flow):
         type: Kind[T] | None = None,
     ) -> FlowSignal[Any] | None:
         """Waits like `wait` for whichever of several names is done first. The others remain for later waits."""
-        return await self._run.first(names, timeout, until, type)
+        return await self._run.first(names, timeout, until, type, self._shield)
 
     async def sleep(self, name: str, duration: Seconds | timedelta) -> None:
         """Suspends the job like `wait`, until the duration has passed or a signal with the name arrives."""
-        await self._run.sleep(name, duration)
+        await self._run.sleep(name, duration, self._shield)
 
     async def sleep_until(self, name: str, time: datetime) -> None:
         """Sleeps until a time on the job's clock. The time needs a time zone, and one in the past returns at once."""
-        await self._run.sleep_until(name, time)
+        await self._run.sleep_until(name, time, self._shield)
 
     async def now(self) -> datetime:
         """Returns the time on the job's clock when a run first made this call, in UTC.

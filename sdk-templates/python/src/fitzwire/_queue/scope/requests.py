@@ -72,7 +72,7 @@ def without_journal(request: Q) -> Q:
     if isinstance(request, wire.QueueSetStepRequest):
         return replace(request, call=None, generation=None)
     if isinstance(request, wire.QueueAwaitStepRequest):
-        return replace(request, call=None, stay=None)
+        return replace(request, call=None, stay=None, shield=None)
     return replace(request, call=None)
 
 
@@ -91,6 +91,7 @@ class StepRequests:
         self._id = message.delivery.message_id
         self._awaiting = asyncio.Lock()  # a job waits for one step at a time
         self._unsynced: dict[str, wire.QueueStepCall] = {}  # the entries of functions whose results are not stored
+        self._shielded = set[str]()  # the steps whose reads have `shield`, which the broker stores
         self._generation: int | None = None  # as the listing has shown it
         self._pipeline = Pipeline(self._engine, self._send_value, self._stored_value)
         self.stays: Stays = Stays(self._engine)
@@ -116,15 +117,20 @@ class StepRequests:
         """Reads a step whose function is about to begin, and stores its call's entry. It can raise CancelDue."""
         if entry is not None:
             self._unsynced[name] = entry
-        return await self._read(name, shield, stopping)
+        if shield:
+            self._shielded.add(name)
+        return await self._read(name, stopping)
 
     async def read_step(self, name: str) -> wire.QueueStep | None:
         """Reads a step after its function, and stores its entry again if a failover could have lost it."""
-        return next(iter((await self._read(name, shield=True, stopping=False)).steps), None)
-
-    async def _read(self, name: str, shield: bool, stopping: bool) -> wire.QueueStepsReply:
         try:
-            return await self._ask_step(name, self._unsynced.get(name), shield, stopping)
+            return next(iter((await self._read(name, stopping=False)).steps), None)
+        except CancelDue:  # only a step without a result or jobs gets that answer
+            return None
+
+    async def _read(self, name: str, stopping: bool) -> wire.QueueStepsReply:
+        try:
+            return await self._ask_step(name, self._unsynced.get(name), stopping)
         except FitzError as error:
             if error.code == "queue.job_cancelled":
                 raise CancelDue from None
@@ -139,16 +145,14 @@ class StepRequests:
             self._job.suspend()
         raise Stopped
 
-    async def _ask_step(
-        self, name: str, entry: wire.QueueStepCall | None, shield: bool, stopping: bool
-    ) -> wire.QueueStepsReply:
+    async def _ask_step(self, name: str, entry: wire.QueueStepCall | None, stopping: bool) -> wire.QueueStepsReply:
         request = wire.QueueStepsRequest(
             route=self._route,
             message_id=self._id,
             name=name,
             scope_token=self._message.delivery.token,
             call=entry,
-            shield=shield or None,
+            shield=name in self._shielded or None,
             stopping=stopping or None,
         )
         return await self._with_journal(partial(self._engine.ask, wire.QUEUE_STEPS), request)
@@ -162,7 +166,7 @@ class StepRequests:
 
         async def resend(name: str, entry: wire.QueueStepCall) -> None:
             with suppress(FitzError), in_background():  # the request with the step's result reports a lasting error
-                await self._ask_step(name, entry, shield=True, stopping=False)
+                await self._ask_step(name, entry, stopping=False)
 
         if self._job.active and self._message.outcome is None and self._engine.offers(Capability.FLOW_JOURNAL):
             for name, entry in self._unsynced.items():
@@ -291,6 +295,7 @@ class StepRequests:
         any_of: tuple[str, ...] | None,
         entry: wire.QueueStepCall | None,
         may_stay: bool,
+        shield: bool,
     ) -> wire.QueueAwaitStepReply:
         """Sends AWAIT_STEP. A suspension resets the job's attempts, and cancels the handler. It can raise CancelDue."""
         async with self._awaiting:
@@ -305,6 +310,7 @@ class StepRequests:
                 reset_attempts=True,
                 call=entry,
                 stay=(int(self._job.stay * SECOND_MS) or None) if may_stay else None,
+                shield=shield or None,
             )
             with self._job.renewal.postponing_rejections():
                 send = partial(self._with_journal, self.stays.exchange, request)

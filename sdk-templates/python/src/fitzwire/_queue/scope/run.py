@@ -35,6 +35,7 @@ from .order import Order
 from .patches import Patches
 from .requests import StepRequests, WaitLimit, check_function, instant_ms, timeout_ms
 from .restarts import RESTART, RestartCall
+from .result import Result
 from .running import Running
 from .step_warnings import StepWarnings
 from .steps import Admission, OwnStepCall, StepCall, send
@@ -133,6 +134,12 @@ class Run:
         """Whether a handler's error is only its stored cancel, so that a completion ends the job as cancelled."""
         return self.cancellation.explains(error) and self.failures.all_stored
 
+    def protect_clean_up(self, result: Result[Any]) -> None:
+        """Keeps a `TaskGroup` from cancelling a task's shielded call because another task has finished its clean-up."""
+        if self.cancellation.delivered:
+            caller = asyncio.current_task()
+            result.is_protected = lambda: self.life.is_live() and self.cancellation.aborts_clean_up(caller)
+
     def note_unbegun(self, name: str, shield: bool) -> None:
         """Notes a call that has come too late for its function. After a cancel, only a clean-up is worth a report."""
         if (shield or not self._left_cancelled) and name not in self._unbegun:
@@ -183,9 +190,11 @@ class Run:
         closure: Closure,
         kind: object,
         options: StepOptions,
+        shield: bool,
         ordered: bool = True,
     ) -> Any:
-        async with self._calling(name, ordered, bool(options.get("shield"))):
+        shield = shield or bool(options.get("shield"))
+        async with self._calling(name, ordered, shield):
             self._check_call(name, False)
             check_function(fn)
             checked = CheckedStepOptions(options)
@@ -193,9 +202,7 @@ class Run:
             limits = Limits(checked.attempts or usual, checked.attempts is not None, checked.timeout or None)
             values = Values(kind, self._message.route)
             with self._closures.using(closure):
-                admission = Admission(
-                    self, self.names.begin_step(name, ordered), ordered, checked.added, checked.shield
-                )
+                admission = Admission(self, self.names.begin_step(name, ordered), ordered, checked.added, shield)
                 return await StepCall(self, name, admission, fn, values, limits).result()
 
     async def patched(self, name: str, ordered: bool = True) -> bool:
@@ -249,15 +256,17 @@ class Run:
     def _is_closed(self, step: str) -> bool:
         return step in self.listed and bool(self.listed[step].closed)
 
-    async def send(self, name: str, fn: Callable[[QueueParent], Any], closure: Closure, ordered: bool = True) -> None:
-        async with self._calling(name, ordered):
+    async def send(
+        self, name: str, fn: Callable[[QueueParent], Any], closure: Closure, shield: bool, ordered: bool = True
+    ) -> None:
+        async with self._calling(name, ordered, shield):
             self._check_call(name, False)
             if not callable(fn):
                 raise invalid(f"send takes a function that takes the parent, not {type(fn).__name__}")
             step = self.names.begin_send(name, ordered)
             try:
                 with self._closures.using(closure):
-                    await send(self, step, fn, ordered)
+                    await send(self, step, fn, ordered, shield)
             except FlowCancelled:
                 self.names.forget_send(name)
                 raise
@@ -277,25 +286,32 @@ class Run:
         return limit
 
     async def wait(
-        self, name: str, timeout: Seconds | timedelta | None, until: datetime | None, kind: object, ordered: bool = True
+        self,
+        name: str,
+        timeout: Seconds | timedelta | None,
+        until: datetime | None,
+        kind: object,
+        shield: bool,
+        ordered: bool = True,
     ) -> FlowSignal[Any] | None:
-        async with self._calling(name, ordered):
+        async with self._calling(name, ordered, shield):
             self._check_call(name, True)
             self.names.check_signal(name)
             values, limit = Values(kind, self._message.route), self._limit(timeout, until)
-            return signal_of(await WaitCall(self, self.names.take(name, ordered), limit, ordered).one(name), values)
+            call = WaitCall(self, self.names.take(name, ordered), limit, ordered, shield)
+            return signal_of(await call.one(name), values)
 
-    async def sleep(self, name: str, duration: Seconds | timedelta, ordered: bool = True) -> None:
-        async with self._calling(name, ordered):
+    async def sleep(self, name: str, duration: Seconds | timedelta, shield: bool, ordered: bool = True) -> None:
+        async with self._calling(name, ordered, shield):
             self._check_call(name, True)
             limit = WaitLimit(timeout_ms("duration", duration))
-            await WaitCall(self, self.names.take(name, ordered), limit, ordered).one(name)
+            await WaitCall(self, self.names.take(name, ordered), limit, ordered, shield).one(name)
 
-    async def sleep_until(self, name: str, time: datetime, ordered: bool = True) -> None:
-        async with self._calling(name, ordered):
+    async def sleep_until(self, name: str, time: datetime, shield: bool, ordered: bool = True) -> None:
+        async with self._calling(name, ordered, shield):
             self._check_call(name, True)
             limit = self._limit_at("time", time)
-            await WaitCall(self, self.names.take(name, ordered), limit, ordered).one(name)
+            await WaitCall(self, self.names.take(name, ordered), limit, ordered, shield).one(name)
 
     async def first(
         self,
@@ -303,6 +319,7 @@ class Run:
         timeout: Seconds | timedelta | None,
         until: datetime | None,
         kind: object,
+        shield: bool,
         ordered: bool = True,
     ) -> FlowSignal[Any] | None:
         try:
@@ -311,13 +328,14 @@ class Run:
             async with self._calling(None, ordered):
                 raise
         own = f"first:{min(names)}"
-        async with self._calling(own, ordered):
+        async with self._calling(own, ordered, shield):
             self._check_call(own, True)
             for name in names:
                 self.names.check_signal(name)
             values, limit = Values(kind, self._message.route), self._limit(timeout, until)
             steps = {self.names.awaitable(name): name for name in names}
-            return signal_of(await WaitCall(self, self.names.use(own, ordered), limit, ordered).first(steps), values)
+            call = WaitCall(self, self.names.use(own, ordered), limit, ordered, shield)
+            return signal_of(await call.first(steps), values)
 
     async def results(self, name: str, kind: object, ordered: bool = True) -> list[StepJob[Any]]:
         async with self._calling(name, ordered):
