@@ -105,8 +105,10 @@ type flowRun struct {
 //   - payload.invalid: a stored value does not decode. That fails the attempt, as does a panic in a step's function.
 //   - The cause of the cancellation of ctx, or handle.stale once the delivery has an outcome.
 //
-// Steps that still run get 30 seconds to finish (queue_failure_join_max), and are then cancelled. After 1,024 ignored
-// errors (flow_swallowed_errors_max), a call ends body or its own goroutine instead of returning.
+// Steps that still run get 30 seconds to finish (queue_failure_join_max), or an hour in a stopping worker
+// (queue_wait_join_max), and are then cancelled. body cannot cancel them sooner, so an errgroup that reacts to the
+// error loses no work. After 1,024 ignored errors (flow_swallowed_errors_max), a call ends body or its own goroutine
+// instead of returning.
 //
 // If body returns nil without waiting for a step, and that step fails or has not begun, the job is still completed.
 // The step is then reported like a handler's failure, unless body has cancelled it.
@@ -286,6 +288,7 @@ func (f *Flow) ended() error {
 // end ends a scope that has not ended. The lock is held.
 func (f *Flow) end(cause error) {
 	f.cause = cause
+	f.spareRunningCalls()
 	f.stop()
 	f.order.noteAwaited()
 	if !f.returned && f.ctx.Err() == nil { // otherwise close limits the time

@@ -37,8 +37,8 @@ func (e *FlowCancelled) Error() string {
 }
 
 // Shielded returns a view of the flow whose steps, sends, waits and sleeps a graceful cancel does not cancel, and whose
-// children get no cancel. The cancel waits for the next call on the flow itself. Use the view for a clean-up or an undo,
-// which a cancel that arrives meanwhile must not cut short.
+// children get no cancel. The cancel waits for the next call on the flow itself. Use the view for a clean-up or an
+// undo, which a cancel that arrives meanwhile must not cut short.
 //
 // Shielded sends nothing. The view shares the flow's names, results and end, and its other calls behave as on the flow.
 // Its wait still fails with a *FlowCancelled if a concurrent call does, because no clean-up could begin during a wait.

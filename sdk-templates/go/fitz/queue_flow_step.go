@@ -124,6 +124,7 @@ type flowCall struct {
 	results     int           // how many the handler had got when it began
 	answered    bool          // the listing has its result
 	cancelled   bool          // the flow has noticed that the handler has cancelled it
+	spared      bool          // the scope has ended before the handler cancelled it
 	failureHeld bool          // by the flow's newFailures
 	session     *session      // that has got its entry
 	shield      bool          // a graceful cancel does not cancel it

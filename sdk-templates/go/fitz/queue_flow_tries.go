@@ -131,7 +131,9 @@ type tryResult struct {
 // The closing of cancelDue, which may be nil, cancels it as its timeout does.
 func (c *flowCall) try(timeout time.Duration, cancelDue <-chan struct{}, run stepFunction) (result tryResult) {
 	f, clock := c.flow, c.flow.job.consumer.engine.clock
-	ctx, cancel := context.WithCancelCause(context.WithValue(c.ctx, insideStep{&f.gate}, true))
+	parent, release := c.functionContext()
+	defer release()
+	ctx, cancel := context.WithCancelCause(context.WithValue(parent, insideStep{&f.gate}, true))
 	defer cancel(nil)
 	defer context.AfterFunc(f.ctx, func() { cancel(context.Cause(f.ctx)) })()
 	var errTimedOut error

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -171,6 +172,19 @@ func TestClockAndRestartNeedTheCapability(t *testing.T) {
 	}
 }
 
+// a broker without journals has no graceful cancel, so the view needs no capability.
+func TestShieldedFlowWorksWithoutTheCapability(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		x.hideJournals()
+		x.client = connect(x, x.broker, discardLog)
+		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+			safe := flow.Shielded()
+			return errors.Join(safe.Sleep(ctx, "nap", time.Hour), safe.Step(ctx, "close", x.effect("close", nil), nil))
+		})
+		x.want(r, "completed 0", "", "close")
+	})
+}
+
 // hideJournals lets later sessions take the broker for one without the capability flow_journal.
 func (x *flowTest) hideJournals() {
 	hellos := fitztest.Filter{Direction: fitztest.ToClient, Type: wire.TypeServerHello}
@@ -282,4 +296,99 @@ func TestStoppingWorkerHandsOverBetweenTries(t *testing.T) {
 		x.note(step.Name, step.State, err)
 	}
 	x.want(x.record(), "ready 0", "", "pay", "job.suspended", "ship done <nil>")
+}
+
+// as with errgroup.WithContext, the error of one branch cancels the context of the other.
+func TestHandOverLetsTheStepOfAnotherBranchFinish(t *testing.T) {
+	x := &flowTest{T: t, broker: fitztest.Start(t)}
+	x.client = connect(t, x.broker, fitz.WithClock(fitztest.NewClock()))
+	x.id = sendJob(t, x.client.Queue(), nil)
+	running, stop := context.WithCancel(t.Context())
+	consume(t, x.client, nil, func(ctx context.Context, m *fitz.QueueMessage) error {
+		return m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
+			group, cancel := context.WithCancel(ctx)
+			shipping, cancelled := make(chan struct{}), make(chan struct{})
+			go func() {
+				defer close(cancelled)
+				defer cancel()
+				<-shipping
+				x.note(fitz.CodeOf(flow.Step(group, "pay", func(context.Context) error {
+					stop()
+					return errDeclined
+				}, nil)))
+			}()
+			return flow.Step(group, "ship", func(ctx context.Context) error {
+				close(shipping)
+				<-cancelled
+				return ctx.Err()
+			}, nil)
+		})
+	})
+	must(t, x.client.RunUntilSignal(running))
+	x.client = connect(t, x.broker)
+	for step, err := range x.client.Queue().Steps(t.Context(), jobs, x.id, nil) {
+		x.note(step.Name, step.State, err)
+	}
+	x.want(x.record(), "ready 0", "", "job.suspended", "ship done <nil>")
+}
+
+// besideAGroupsStep runs a step, and a second later a call whose return cancels the step's context, as in an errgroup.
+func besideAGroupsStep(ctx context.Context, flow *fitz.Flow, step, call func(context.Context) error) error {
+	group, cancel := context.WithCancel(ctx)
+	shipped := inBackground(func() error { return flow.Step(group, "ship", step, nil) })
+	pass(time.Second)
+	err := call(group)
+	cancel()
+	return errors.Join(err, <-shipped)
+}
+
+//
+func TestEndOfTheScopeLetsTheStepOfAnotherBranchFinish(t *testing.T) {
+	for name, end := range map[string]func(context.Context, *fitz.Flow) error{
+		"suspension": func(ctx context.Context, flow *fitz.Flow) error { return flow.Sleep(ctx, "nap", time.Hour) },
+		"restart":    func(ctx context.Context, flow *fitz.Flow) error { return flow.Restart(ctx, "next") },
+		"failed send": func(ctx context.Context, flow *fitz.Flow) error {
+			return flow.Send(ctx, "pack", func(context.Context, *fitz.QueueParent) error { return errDeclined })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testFlow(t, func(x *flowTest) {
+				ship := func(ctx context.Context) error {
+					pass(4 * time.Second)
+					x.note("ship", ctx.Err())
+					return ctx.Err()
+				}
+				runs := 0
+				r := x.handle(func(ctx context.Context, m *fitz.QueueMessage) error {
+					runs++
+					if runs > 1 {
+						return nil
+					}
+					return m.Flow(ctx, func(ctx context.Context, flow *fitz.Flow) error {
+						return besideAGroupsStep(ctx, flow, ship, func(ctx context.Context) error { return end(ctx, flow) })
+					})
+				})
+				if r.State != fitz.QueueJobStateCompleted || !slices.Equal(x.seen, []string{"ship <nil>"}) {
+					x.Errorf("the job is %s after %q", r.State, x.seen)
+				}
+			})
+		})
+	}
+}
+
+//
+func TestStepKeepsItsDeadlineAfterTheEndOfTheScope(t *testing.T) {
+	testFlow(t, func(x *flowTest) {
+		r := x.run(func(ctx context.Context, flow *fitz.Flow) error {
+			began := time.Now()
+			limited, cancel := context.WithTimeout(ctx, 10*time.Second)
+			defer cancel()
+			return besideAGroupsStep(limited, flow, func(ctx context.Context) error {
+				<-ctx.Done()
+				x.note(time.Since(began))
+				return ctx.Err()
+			}, func(ctx context.Context) error { return flow.Step(ctx, "pay", nil, nil) })
+		})
+		x.want(r, "dead 1", "needs a function", "10s")
+	})
 }
