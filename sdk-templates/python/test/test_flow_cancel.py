@@ -13,9 +13,11 @@ import pytest
 import pytest_asyncio
 from flow_runs import Body, running, scoped
 from test_durable import route
+from test_flow_held_failures import ThreadClock
 
 import fitzwire
 from fitzwire import Client, FinalError, Flow, FlowCancelled, QueueMessage, StepFailed, sync, typed
+from fitzwire.testing import settle
 
 
 @pytest.fixture(autouse=True)
@@ -122,6 +124,34 @@ async def test_each_task_of_a_group_finishes_its_clean_up(site: Site) -> None:
 
 
 @pytest.mark.asyncio
+@pytest.mark.parametrize("call", ["sleep", "send"])
+async def test_a_task_of_a_group_finishes_a_clean_up_that_waits_or_sends(site: Site, call: str) -> None:
+    async def cleans_up(flow: Flow) -> None:
+        try:
+            await flow.step("work", site.hang)
+        finally:
+            if call == "sleep":
+                await flow.shielded().sleep("grace", 0.01)
+            else:
+                await flow.shielded().send("undo", lambda parent: site.client.queue.send(children, "", parent=parent))
+            await site.close(flow)
+
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        async with asyncio.TaskGroup() as group:
+            group.create_task(cleans_up(flow))
+            group.create_task(flow.step("other work", slow_to_stop))
+
+    async def slow_to_stop() -> None:
+        try:
+            await site.hang()
+        finally:
+            await settle()  # so that its failure is the second
+
+    children = route("queue")
+    assert (await site.cancel(body, hanging=2), site.effects) == ("cancelled", ["close"])
+
+
+@pytest.mark.asyncio
 @pytest.mark.parametrize("cleans_up", [False, True])
 async def test_the_branches_of_a_gather_behind_a_semaphore_do_not_begin(site: Site, cleans_up: bool) -> None:
     async def body(flow: Flow, _: QueueMessage) -> None:
@@ -212,3 +242,84 @@ def test_it_reaches_the_threads_of_a_blocking_flow(broker: dict[str, str]) -> No
         begun.wait(30)
         client.queue.cancel(jobs, id, graceful=True)
         assert (client.queue.wait(jobs, id, 30).state, effects) == ("cancelled", ["close"])
+
+
+@pytest.fixture
+def no_grace(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Lets any function outlast queue_timeout_grace."""
+    monkeypatch.setattr("fitzwire._queue.scope.tries.QUEUE_TIMEOUT_GRACE", 0)
+
+
+def cancel_own_job(client: sync.Client, job: sync.QueueMessage, flow: sync.Flow) -> None:
+    client.queue.cancel(job.route, job.id, graceful=True)
+    assert flow.cancelled.wait(30)
+
+
+@pytest.mark.usefixtures("no_grace")
+@pytest.mark.parametrize("timeout", [None, 60])
+def test_the_clean_up_gets_the_value_of_a_slow_blocking_function(broker: dict[str, str], timeout: int | None) -> None:
+    effects = list[str]()
+
+    def handle(job: sync.QueueMessage) -> None:
+        def open_box() -> str:
+            cancel_own_job(client, job, flow)
+            for _ in range(10):  # more round trips than the cancel needs
+                client.queue.get(job.route, job.id)
+            effects.append("open")
+            return "box"
+
+        with job.flow() as flow:
+            box = None
+            try:
+                box = flow.step("open", open_box, timeout=timeout)
+                flow.step("tool", partial(effects.append, "tool"))
+            finally:
+                flow.shielded().step("close", partial(effects.append, f"close {box}"))
+
+    with sync.connect(broker["tcp"]) as client, client.queue.consume(jobs := route("queue"), handle):
+        id = client.queue.send(jobs, "", keep_finished=60)
+        assert (client.queue.wait(jobs, id, 30).state, effects) == ("cancelled", ["open", "close box"])
+
+
+@pytest.mark.usefixtures("no_grace")
+def test_a_blocking_function_delays_the_cancel_only_until_its_timeout(broker: dict[str, str]) -> None:
+    clock, released, still_running = ThreadClock(), threading.Event(), list[bool]()
+
+    def handle(job: sync.QueueMessage) -> None:
+        def stuck() -> None:
+            cancel_own_job(client, job, flow)
+            while not released.is_set():
+                clock.advance_from_thread(0.1)
+                client.queue.get(job.route, job.id)
+
+        with job.flow() as flow:
+            try:
+                flow.step("open", stuck, timeout=2)
+            except FlowCancelled as cancelled:
+                still_running.append(cancelled.still_running)
+            finally:
+                released.set()
+
+    with sync.connect(broker["tcp"], clock=clock) as client, client.queue.consume(jobs := route("queue"), handle):
+        id = client.queue.send(jobs, "", keep_finished=60)
+        assert (client.queue.wait(jobs, id, 30).state, still_running) == ("cancelled", [True])
+
+
+@pytest.mark.asyncio
+@pytest.mark.usefixtures("no_grace")
+async def test_a_thread_that_an_async_function_awaits_is_reported_as_still_running(site: Site) -> None:
+    released, still_running = threading.Event(), list[bool]()
+
+    async def open_box() -> None:
+        site.hanging.put_nowait(None)
+        await asyncio.to_thread(released.wait, 30)
+
+    async def body(flow: Flow, _: QueueMessage) -> None:
+        try:
+            await flow.step("open", open_box)
+        except FlowCancelled as cancelled:
+            still_running.append(cancelled.still_running)
+        finally:
+            released.set()
+
+    assert (await site.cancel(body), still_running) == ("cancelled", [True])

@@ -1,9 +1,10 @@
-"""Restarts, the job's clock, stays and the order of stored values (Q-255 to Q-259), with a real broker."""
+"""Restarts, the job's clock, hand-overs, stays and the order of stored values (Q-255 to Q-259), with a real broker."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+import signal
+from collections.abc import Coroutine, Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from functools import partial
@@ -19,7 +20,7 @@ import fitzwire
 from fitzwire import FitzError, Flow, QueueMessage, sync, typed
 from fitzwire._gen.queue import QUEUE_SET_STEP
 from fitzwire._gen.session import Capability
-from fitzwire.testing import run_flow
+from fitzwire.testing import run_flow, settle
 from fitzwire.testing import sync as blocking_kit
 from fitzwire.typed import sync as typed_sync
 
@@ -126,10 +127,62 @@ async def test_a_call_fails_without_the_capability(broker: dict[str, str], call:
         with pytest.raises(FitzError, match="lacks the capability flow_journal"):
             async with job.flow() as flow:
                 await flow.step("works", lambda: None, shield=True)
+                await flow.shielded().sleep("works too", 0)
                 await getattr(flow, call)(*arguments)
 
     async with fitzwire.connect(broker["tcp"]) as client, running(client, handle) as run:
         assert (await run.finished()).state == "completed"
+
+
+async def in_task_group(*branches: Coroutine[Any, Any, object]) -> None:
+    async with asyncio.TaskGroup() as group:
+        for branch in branches:
+            group.create_task(branch)
+
+
+@pytest.mark.asyncio
+@pytest.mark.parametrize("join", [in_task_group, asyncio.gather])
+@pytest.mark.parametrize("end", ["hand-over", "suspension", "restart"])
+async def test_the_step_of_another_branch_finishes(
+    broker: dict[str, str], join: Any, end: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    shipping, ending, effects = asyncio.Event(), asyncio.Event(), list[str]()
+
+    async def ship(job: QueueMessage) -> str:
+        shipping.set()
+        await ending.wait()
+        for _ in range(10):  # more round trips than the end needs
+            await observer.queue.get(job.route, job.id)
+        effects.append("ship")
+        return "parcel"
+
+    async def other(flow: Flow) -> None:
+        await shipping.wait()
+        if end == "hand-over":
+            signal.raise_signal(signal.SIGTERM)
+            await settle()
+        ending.set()
+        if end == "hand-over":
+            await flow.step("pay", partial(effects.append, "pay"))
+        await (flow.wait("never") if end == "suspension" else flow.restart("next"))
+
+    async def body(flow: Flow, job: QueueMessage) -> None:
+        if job.body != b"next":
+            await join(flow.step("ship", partial(ship, job)), other(flow))
+
+    async with fitzwire.connect(broker["tcp"]) as observer, fitzwire.connect(broker["tcp"]) as client:
+        await client.queue.consume(jobs := route("queue"), scoped(body))
+        serving = asyncio.create_task(client.run_until_signal())
+        id = await observer.queue.send(jobs, "", keep_finished=60)
+        if end != "hand-over":
+            await run_flow(observer, jobs, id, until="never" if end == "suspension" else None)
+            signal.raise_signal(signal.SIGTERM)
+        await serving
+        record = await observer.queue.get(jobs, id)
+        values = [step.value async for step in observer.queue.steps(jobs, id) if step.value] if end != "restart" else []
+    state = {"hand-over": "ready", "suspension": "blocked", "restart": "completed"}[end]
+    assert (record.state, record.attempts, effects, caplog.text) == (state, 0, ["ship"], "")
+    assert values == [b'"parcel"'] * (end != "restart")
 
 
 @pytest.mark.asyncio
@@ -152,7 +205,7 @@ async def test_a_stay_starts_the_workers_timeout_again(staying: dict[str, str]) 
 async def test_the_kit_gives_each_wait_of_a_staying_run_one_signal(staying: dict[str, str]) -> None:
     async def body(flow: Flow, job: QueueMessage) -> None:
         signals = [await flow.wait("go", timedelta(days=1)) for _ in range(5)]
-        job.set_result(str([signal and signal.value for signal in signals]))
+        job.set_result(str([one and one.value for one in signals]))
 
     async with fitzwire.connect(staying["tcp"]) as client, running(client, scoped(body)) as run:
         record = await run_flow(client, run.route, run.id, signals={"go": [1, 2, 3]})

@@ -87,8 +87,9 @@ class Flow(generated.Flow, Handle[Run]):
     make calls with names that nothing else uses. A race of such threads can have another winner in a later run, so race
     inside one step.
 
-    A graceful cancel sets `cancelled` in the running steps, and raises `fitzwire.FlowCancelled` in their threads. Later
-    calls run as usual, so cancel the items that a pool has not begun, as `Executor.map` does.
+    A graceful cancel sets `cancelled` in the running steps, and waits for their functions until those return or their
+    timeouts have passed. A value counts, and otherwise the step raises `fitzwire.FlowCancelled`. Later calls run as
+    usual, so cancel the items that a pool has not begun, as `Executor.map` does.
     """
 
     def __init__(self, inner: Run, cancelled: threading.Event) -> None:

@@ -103,7 +103,9 @@ class Flow(generated.Flow):
         function in `asyncio.to_thread` is cancelled only after those 5 s. A thread that fn does not await is not seen.
 
         No try follows a `FinalError`. At its timeout, a function in `asyncio.to_thread` is cancelled only after a
-        further 5 s, because its thread cannot be stopped. Do not use `added` to rename a step.
+        further 5 s, because its thread cannot be stopped. The same holds at a graceful cancel, whose `FlowCancelled`
+        then has `still_running`. Give `shield` to such a step if the clean-up must undo it. Do not use `added` to
+        rename a step.
         """
         return self._run.step(name, fn, Closure(name, fn), type, options, self._shield)
 

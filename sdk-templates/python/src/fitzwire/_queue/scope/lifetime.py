@@ -87,6 +87,11 @@ class Lifetime:
         self._outer_deadline = anyio_deadline()
         asyncio.get_running_loop().call_soon(self._note_surroundings)
 
+    @property
+    def is_blocking(self) -> bool:
+        """Whether the scope's code and its functions run in threads."""
+        return self._owner is None
+
     def _note_surroundings(self) -> None:
         if self._owner is not None:
             self._outer_timers, self._outer_groups = count_timers(self._owner), groups_of(self._owner)

@@ -117,11 +117,25 @@ class Function:
             if end is not None:
                 end(failed)
 
+    async def _await_try(self, task: asyncio.Task[Try], timeout: Seconds | None) -> None:
+        """Returns when a try has ended, or its grace period begins.
+
+        A graceful cancel only signals a blocking function. Its thread cannot be stopped, so the clean-up would
+        otherwise overtake its effect, and lack its value (Q-254).
+        """
+        clock = self._life.clock
+        began = clock.now()
+        await first(clock, timeout, task, self._abandoned, self._recalled)
+        if self._life.is_blocking and self._recalled.done() and not task.done():
+            self._life.cancel_function(task)
+            left = None if timeout is None else max(began + timeout - clock.now(), 0)
+            await first(clock, left, task, self._abandoned)
+
     async def try_once(self, timeout: Seconds | None) -> Try:
         self._tries += 1
         life, task = self._life, start(self._call())
         life.functions.add(task)
-        await first(life.clock, timeout, task, self._abandoned, self._recalled)
+        await self._await_try(task, timeout)
         late = not task.done()
         if late:
             if not awaits_thread(task):
