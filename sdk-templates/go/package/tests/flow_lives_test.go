@@ -264,6 +264,14 @@ func TestGracefulCancelReachesAStay(t *testing.T) {
 	})
 }
 
+// stopWorker pauses the queue, and calls stop. A released job could otherwise return before the drain has begun.
+func (x *flowTest) stopWorker(stop context.CancelFunc) {
+	if err := x.client.Queue().Pause(x.Context(), jobs, nil); err != nil {
+		x.Error(err)
+	}
+	stop()
+}
+
 // one step is between two tries, and the other still runs. The client's clock stands still, so no backoff ends.
 func TestStoppingWorkerHandsOverBetweenTries(t *testing.T) {
 	x := &flowTest{T: t, broker: fitztest.Start(t)}
@@ -278,7 +286,7 @@ func TestStoppingWorkerHandsOverBetweenTries(t *testing.T) {
 				<-shipping
 				x.note(fitz.CodeOf(flow.Step(ctx, "pay", func(context.Context) error {
 					x.note("pay")
-					stop()
+					x.stopWorker(stop)
 					return errDeclined
 				}, nil)))
 			}()
@@ -313,7 +321,7 @@ func TestHandOverLetsTheStepOfAnotherBranchFinish(t *testing.T) {
 				defer cancel()
 				<-shipping
 				x.note(fitz.CodeOf(flow.Step(group, "pay", func(context.Context) error {
-					stop()
+					x.stopWorker(stop)
 					return errDeclined
 				}, nil)))
 			}()
@@ -389,6 +397,7 @@ func TestStepKeepsItsDeadlineAfterTheEndOfTheScope(t *testing.T) {
 				return ctx.Err()
 			}, func(ctx context.Context) error { return flow.Step(ctx, "pay", nil, nil) })
 		})
+		pass(time.Minute) // the job is a dead letter before its step has ended
 		x.want(r, "dead 1", "needs a function", "10s")
 	})
 }
