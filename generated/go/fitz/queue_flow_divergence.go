@@ -56,6 +56,20 @@ func (f *Flow) diverge(d divergence) {
 	}
 }
 
+// failOfOtherKind ends the scope because another kind of call has stored a step, and returns the scope's first cause.
+// The run diverges if the step is listed with an entry, because a rollback can continue that job.
+func (f *Flow) failOfOtherKind(step string) error {
+	if listed := f.listed[step]; !listed.HasCall && !listed.HasWaitCall {
+		return f.reject(step, sdk.MessageFlowOtherKind)
+	}
+	f.gate.mu.Lock()
+	defer f.gate.mu.Unlock()
+	if f.checkEnd() == nil {
+		f.diverge(divergence{missing: step, called: step})
+	}
+	return f.cause
+}
+
 // checkReplayed lets a run diverge that ends with unreached entries, and reports whether it has none. err is the error
 // of the flow's code, which may have kept other goroutines from making their calls. The lock is held.
 func (f *Flow) checkReplayed(err error) bool {

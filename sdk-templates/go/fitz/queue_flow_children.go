@@ -38,7 +38,7 @@ func (f *Flow) Send(ctx context.Context, name string, send func(ctx context.Cont
 	case isVacant(step):
 		return f.reject(call.step, sdk.MessageFlowSentNothing)
 	case step.Jobs == 0 && (step.Value != nil || step.TimedOut || len(step.Any) > 0): // unlike an empty batch
-		return f.reject(call.step, sdk.MessageFlowOtherKind)
+		return f.failOfOtherKind(call.step)
 	}
 	return call.deliver()
 }

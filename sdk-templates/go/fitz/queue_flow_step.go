@@ -164,6 +164,7 @@ func (c *flowCall) register() {
 	c.changes, c.results = f.newFailures.changes, f.journal.results
 	f.newFailures.busy[c] = true
 	f.order.begin(&c.journaledCall)
+	c.shield = c.shield || c.added && f.journal.unreached.all > 0 // no clean-up could finish during a replay
 	if c.answered && !listed.Failure.Abandoned {
 		f.order.placeListed(&c.journaledCall)
 	}
@@ -263,7 +264,7 @@ func (c *flowCall) checkpoint(produce func() ([]byte, error)) ([]byte, error) {
 	case step.Value != nil:
 		return step.Value, c.deliver()
 	case !isVacant(step):
-		return nil, f.reject(c.step, sdk.MessageFlowOtherKind)
+		return nil, f.failOfOtherKind(c.step)
 	}
 	value, err := produce()
 	if err != nil {
@@ -289,7 +290,7 @@ func (c *flowCall) store(value []byte) ([]byte, error) {
 		return nil, f.failToRead(c.step, err)
 	}
 	if stored.TimedOut {
-		return nil, f.reject(c.step, sdk.MessageFlowOtherKind)
+		return nil, f.failOfOtherKind(c.step)
 	}
 	return stored.Value, c.deliver()
 }

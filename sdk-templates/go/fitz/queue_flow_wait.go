@@ -257,7 +257,7 @@ func (f *Flow) await(w *flowWait, call *journaledCall) (waitResult, error) {
 		return waitResult{step: w.step, cancelled: true}, nil
 	}
 	if listed.HasFailure {
-		return waitResult{}, f.reject(w.step, sdk.MessageFlowOtherKind)
+		return waitResult{}, f.failOfOtherKind(w.step)
 	}
 	if listed.Closed {
 		step, err := f.withValue(listed)

@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, TypeVar, cast
 
-from ..._gen.defaults import FLOW_CANCELLED_MESSAGE, FLOW_STILL_RUNNING_MESSAGE
+from ..._gen.defaults import FLOW_CANCELLED_MESSAGE, FLOW_OTHER_KIND_MESSAGE, FLOW_STILL_RUNNING_MESSAGE
 
 E = TypeVar("E", bound=BaseException)
 
@@ -81,6 +81,14 @@ class Rejected(Exception):
 
     def __init__(self, step: object, sentence: str) -> None:
         super().__init__(f'step "{step}" {sentence}' if isinstance(step, str) else f"flow: {sentence}")
+
+
+class OtherKind(Rejected):
+    """A call cannot take the result that another kind of call has stored in its step (Q-176, Q-233)."""
+
+    def __init__(self, step: str) -> None:
+        super().__init__(step, FLOW_OTHER_KIND_MESSAGE)
+        self.step: str = step
 
 
 class Stopped(Exception):

@@ -21,7 +21,7 @@ from ..._gen.defaults import (
 )
 from ..._gen.queue import QueueAwaitState, QueueStepState
 from .awaits import Pause, anyio_deadline
-from .errors import CancelDue, Rejected, Stopped
+from .errors import CancelDue, OtherKind, Rejected, Stopped
 from .failures import cancellation_of
 from .journal import Call
 from .requests import WaitLimit
@@ -178,7 +178,7 @@ class WaitCall(EndingCall):
             if listed is None or not listed.closed:
                 return await self._request(step, limit, any_of)
             if listed.failure is not None:
-                raise Rejected(step, FLOW_OTHER_KIND_MESSAGE)
+                raise OtherKind(step)
             return None if listed.timed_out else await run.requests.value_of(listed)
 
     async def _request(self, step: str, limit: WaitLimit, any_of: tuple[str, ...] | None) -> bytes | None:

@@ -25,7 +25,7 @@ from .awaits import (
     is_unawaited,
     pauses_of,
 )
-from .errors import Rejected, Stopped
+from .errors import OtherKind, Rejected, Stopped
 
 if TYPE_CHECKING:
     from ..job import Job
@@ -67,6 +67,8 @@ class Lifetime:
         """Done when the scope has ended, or its code has returned or failed."""
         self.functions: set[asyncio.Task[Any]] = set()
         """The running functions that have not been cancelled."""
+        self.journaled: set[str] = set()
+        """The steps that are listed with an entry. A rollback can continue a job that meets one with another call."""
         self._message = message
         self._job = job
         self._owner = owner
@@ -133,7 +135,9 @@ class Lifetime:
         if isinstance(error, FitzError) and error.code in ("config.invalid", "queue.bad_request"):
             cause, error = error, Rejected(step, f"is invalid: {error.text}" if isinstance(step, str) else error.text)
             error.__cause__ = cause
-        if isinstance(error, Rejected):
+        if isinstance(error, OtherKind) and error.step in self.journaled:
+            self.diverge(error.step, error.step)
+        elif isinstance(error, Rejected):
             self.reject(error)
         elif isinstance(error, FitzError) and is_transient(error) and error.code != "conn.unsupported":
             self.interrupt(error)

@@ -119,6 +119,7 @@ class Run:
     def load(self, steps: list[QueueStep], extra_patience: Seconds) -> None:
         self.listed = {step.name: step for step in steps}
         self.positions = {name: position for position, name in enumerate(self.listed)}
+        self.life.journaled = {step.name for step in steps if step.call is not None or step.wait_call is not None}
         self.journal.load(steps, extra_patience)
         self._patches.load(steps)
 

@@ -13,14 +13,13 @@ from ..._base.failures import failure
 from ..._core.method import SECOND_MS
 from ..._gen.defaults import (
     FLOW_FAILED_GATHER_MESSAGE,
-    FLOW_OTHER_KIND_MESSAGE,
     FLOW_SENT_IN_PART_MESSAGE,
     FLOW_SENT_NOTHING_MESSAGE,
     QUEUE_WAIT_JOIN_MAX,
 )
 from ..._gen.queue import QueueStep, QueueStepState
 from ..._gen.queue_methods import QueueParent
-from .errors import CancelDue, Rejected, Stopped, wrapped
+from .errors import CancelDue, OtherKind, Rejected, Stopped, wrapped
 from .failures import Failure, cancellation_of, details
 from .journal import Call
 from .order import Arrival
@@ -45,7 +44,7 @@ def stored_result(step: QueueStep) -> bytes | Failure | None:
     if step.failure is not None:
         return stored_failure(step)
     if step.value is None and (step.jobs or step.state is not QueueStepState.OPEN):
-        raise Rejected(step.name, FLOW_OTHER_KIND_MESSAGE)
+        raise OtherKind(step.name)
     return step.value
 
 
@@ -58,13 +57,13 @@ class Admission:
     def __init__(self, run: Run, step: str, ordered: bool, added: bool = False, shield: bool = False) -> None:
         self.call: Call = Call(step, False)
         self.added: bool = added
-        self.shield: bool = shield
         self.clock: int | None = None
         """The time on the job's clock at the latest read, in Unix milliseconds."""
         self.caller: asyncio.Task[Any] | None = asyncio.current_task()
         self._run = run
         self._threaded = not ordered
         self._entry = run.journal.enter(self.call, self._threaded)  # an added step also reaches an earlier run's entry
+        self.shield: bool = shield or (added and run.journal.is_replaying)  # no clean-up could finish during a replay
         self._failures_before = run.failures.count
         self._had_failed = run.running.has_failed
         self.number, self._barrier = run.running.begin(step)
@@ -317,7 +316,7 @@ def has_children(step: QueueStep | None) -> bool:
     if step is None or (not step.jobs and step.state is QueueStepState.OPEN):
         return False
     if not step.jobs and (has_value(step) or step.timed_out):
-        raise Rejected(step.name, FLOW_OTHER_KIND_MESSAGE)
+        raise OtherKind(step.name)
     return True
 
 
