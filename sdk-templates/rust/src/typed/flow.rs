@@ -64,9 +64,10 @@ impl QueueMessage {
     /// - A transient error of a request. The job runs again after 5 seconds (`queue_step_pause`) without using an
     ///   attempt, whatever the handler returns.
     /// - `config.invalid` if the run *diverges*: it does not repeat a call of an earlier run, as after a step was
-    ///   renamed. No new function has begun. The job is delayed without using an attempt, until a rollback or a handler
-    ///   with [`patched`](Flow::patched), [`added`](StepOptions::added) or [`removed`](Flow::removed) continues it. If
-    ///   the code has failed before such a call, this fails with the code's own error, and the job is delayed too.
+    ///   renamed or has become a send. No new function has begun. The job is delayed without using an attempt, until a
+    ///   rollback or a handler with [`patched`](Flow::patched), [`added`](StepOptions::added) or
+    ///   [`removed`](Flow::removed) continues it. If the code has failed before such a call, this fails with the code's
+    ///   own error, and the job is delayed too.
     /// - `job.suspended` if a [stopping worker](crate::Client::run_until_signal) hands the job over. Running steps then
     ///   get an hour (`queue_wait_join_max`), and the job is released, whatever the handler returns.
     /// - `payload.invalid` for a stored value that does not decode, `handle.stale` for a call after the delivery has

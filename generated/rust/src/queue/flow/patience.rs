@@ -5,7 +5,9 @@
 use std::future::pending;
 use std::time::Duration;
 
+use super::journal::Side;
 use super::scope::{Ended, Scope, State};
+use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
 use crate::generated::queue::QueueDivergence;
 use crate::queue::interruptions::{Lag, Trigger};
 
@@ -73,6 +75,20 @@ impl Scope {
     pub(super) async fn await_abandonment(&self, step: &str, ran_for: Duration) -> Ended {
         let limit = ran_for.saturating_add(self.view(|state| state.journal.patience));
         while self.traffic.ran_during(self.engine().clock().sleep(limit)).await {}
+        self.diverge_at(step)
+    }
+
+    /// Ends the scope because a call cannot take the result that another kind of call has stored. If an earlier run has
+    /// made that call, the run diverges, so that a rollback can continue the job.
+    pub(super) fn meet_other_kind(&self, step: &str) -> Ended {
+        if self.has_entry(step, Side::Call) || self.has_entry(step, Side::Wait) {
+            return self.diverge_at(step);
+        }
+        self.reject(Some(step), FLOW_OTHER_KIND_MESSAGE)
+    }
+
+    /// Ends the scope with a divergence in which a step is both missing and called, unless the scope has ended.
+    fn diverge_at(&self, step: &str) -> Ended {
         if let Err(ended) = self.check() {
             return ended;
         }

@@ -132,7 +132,7 @@ impl Scope {
         let value = match listed {
             _ if self.view(yields) => Err(FlowCancelled::new(&step)),
             Some(listed) if is_cancelled(listed) => Err(FlowCancelled::new(&step)),
-            Some(listed) if listed.failure.is_some() => return Err(self.reject(Some(&step), FLOW_OTHER_KIND_MESSAGE)),
+            Some(listed) if listed.failure.is_some() => return Err(self.meet_other_kind(&step)),
             Some(listed) if listed.closed == Some(true) => match listed.file() {
                 Some(file) => Ok(Some(self.fetch(&step, file).await?)),
                 None => Ok((!listed.timed_out).then(|| listed.value.clone().unwrap_or_default())),

@@ -274,7 +274,8 @@ impl<'a> Call<'a> {
             number,
             step,
             entry: (!is_added).then_some(entry),
-            shield: false,
+            // A cancel in the middle of a replay would start a clean-up that waits for the journal for ever.
+            shield: is_added && !state.journal.is_complete(),
             clock: None,
             began,
             begun_before_failure: state.begun_before_failure.min(number),

@@ -17,7 +17,6 @@ use crate::base::error::Error;
 use crate::base::operation::Request;
 use crate::core::session::Session;
 use crate::core::session_requests::{Follow, Pending};
-use crate::generated::defaults::FLOW_OTHER_KIND_MESSAGE;
 use crate::generated::queue::{QueueSetStepReply, QueueSetStepRequest, QueueStepCall};
 use crate::generated::session::capability::FLOW_JOURNAL;
 use crate::transfer::values::is_large;
@@ -108,7 +107,7 @@ impl Scope {
             Box::pin(self.set_step(&step, offer?, entry.as_ref())).await
         };
         match self.engine().operation(QueueSetStepRequest::NAME, self.route(), store).await {
-            Ok(reply) if reply.timed_out => self.reject(Some(&step), FLOW_OTHER_KIND_MESSAGE),
+            Ok(reply) if reply.timed_out => self.meet_other_kind(&step),
             Ok(reply) => return Some((reply.value, answer)),
             Err(error) => self.fail(Some(&step), error),
         };

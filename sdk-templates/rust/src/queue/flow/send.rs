@@ -7,7 +7,7 @@ use super::names::Names;
 use super::scope::{Ended, NewFailure, Scope};
 use super::step::has_value;
 use crate::base::error::Error;
-use crate::generated::defaults::{FLOW_OTHER_KIND_MESSAGE, FLOW_SENT_IN_PART_MESSAGE, FLOW_SENT_NOTHING_MESSAGE};
+use crate::generated::defaults::{FLOW_SENT_IN_PART_MESSAGE, FLOW_SENT_NOTHING_MESSAGE};
 use crate::generated::errors::Code;
 use crate::generated::methods::QueueParent;
 use crate::generated::queue::{QueueStep, QueueStepFailure, QueueStepState};
@@ -79,9 +79,7 @@ impl Scope {
             Some(QueueStep { failure: Some(failure), .. }) if failure.abandoned => {
                 Err(call.replay_abandoned(&failure).await)
             }
-            Some(step) if step.state != QueueStepState::Open => {
-                Err(self.reject(Some(&call.step), FLOW_OTHER_KIND_MESSAGE))
-            }
+            Some(step) if step.state != QueueStepState::Open => Err(self.meet_other_kind(&call.step)),
             _ => Ok(false),
         }
     }

@@ -13,7 +13,7 @@ use super::scope::{Ended, NewFailure, Scope};
 use crate::base::error::with_causes;
 use crate::core::options::Failure;
 use crate::core::spans::{error_type, record_error};
-use crate::generated::defaults::{FLOW_OTHER_KIND_MESSAGE, FLOW_STEP_ATTEMPTS, FLOW_STEP_BACKOFF};
+use crate::generated::defaults::{FLOW_STEP_ATTEMPTS, FLOW_STEP_BACKOFF};
 use crate::generated::errors::Code;
 use crate::generated::options::StepOptions;
 use crate::generated::queue::{QueueStep, QueueStepState};
@@ -54,7 +54,7 @@ impl Scope {
         encode: Encode<'_, T>,
         options: StepOptions,
     ) -> Result<Result<Stored, StepFailed>, Ended> {
-        call.shield = options.shield;
+        call.shield |= options.shield;
         if let Some(result) = self.replay_step(&mut call).await? {
             return Ok(result);
         }
@@ -163,9 +163,7 @@ impl Scope {
                 });
                 Ok(Some(Err(error)))
             }
-            Some(step) if step.jobs > 0 || step.state != QueueStepState::Open => {
-                Err(self.reject(Some(&call.step), FLOW_OTHER_KIND_MESSAGE))
-            }
+            Some(step) if step.jobs > 0 || step.state != QueueStepState::Open => Err(self.meet_other_kind(&call.step)),
             _ => Ok(None),
         }
     }
