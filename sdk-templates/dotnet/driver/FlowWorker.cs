@@ -17,6 +17,8 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
 
     private Flow Flow => _flow ?? throw new InvalidOperationException("the op is outside a flow");
 
+    private Flow FlowOf(Op op) => op.ViaShielded ? Flow.Shielded() : Flow;
+
     private sealed record Answer(Op[]? Ops, string Value, string? Error, bool Final);
 
     private sealed record Op(long TimeoutMs, int Attempts, bool Rethrow, bool Stubborn)
@@ -45,6 +47,8 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
         public bool Added { get; init; }
 
         public bool Shield { get; init; }
+
+        public bool ViaShielded { get; init; }
 
         public long UntilMs { get; init; }
 
@@ -109,8 +113,8 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
                 "pause" => PauseAsync(op),
                 "patched" => PatchedAsync(op, trace),
                 "removed" => Removed(op),
-                "sleep" when op.Until is { } until => Flow.SleepUntilAsync(op.Name, until),
-                "sleep" => Flow.SleepAsync(op.Name, op.Time),
+                "sleep" when op.Until is { } until => FlowOf(op).SleepUntilAsync(op.Name, until),
+                "sleep" => FlowOf(op).SleepAsync(op.Name, op.Time),
                 "wait" => WaitAsync(op, trace),
                 "first" => FirstAsync(op, trace),
                 "send" => SendAsync(op),
@@ -130,7 +134,7 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
     {
         var options =
             new StepOptions { Attempts = op.Attempts, Timeout = op.Time, Added = op.Added, Shield = op.Shield };
-        Task<string> step = Flow.StepAsync(op.Name, CallAsync, options);
+        Task<string> step = FlowOf(op).StepAsync(op.Name, CallAsync, options);
         try
         {
             // This timer ends only the waiting, because nothing but its own timeout cancels a step's function.
@@ -246,20 +250,20 @@ internal sealed class FlowWorker(FitzClient client, IPEndPoint world, QueueMessa
     private async Task WaitAsync(Op op, List<string> trace)
     {
         FlowSignal<string>? signal = await (op.Until is { } until
-            ? Flow.WaitUntilAsync<string>(op.Name, until)
-            : Flow.WaitAsync<string>(op.Name, op.Timeout));
+            ? FlowOf(op).WaitUntilAsync<string>(op.Name, until)
+            : FlowOf(op).WaitAsync<string>(op.Name, op.Timeout));
         trace.Add(signal is null ? $"{op.Name} timed out" : $"{op.Name}={signal.Value}");
     }
 
     private async Task FirstAsync(Op op, List<string> trace)
     {
         FlowSignal<string>? won = await (op.Until is { } until
-            ? Flow.FirstUntilAsync<string>(op.Names, until)
-            : Flow.FirstAsync<string>(op.Names, op.Timeout));
+            ? FlowOf(op).FirstUntilAsync<string>(op.Names, until)
+            : FlowOf(op).FirstAsync<string>(op.Names, op.Timeout));
         trace.Add(won is null ? "first timed out" : $"{won.Name}={won.Value}");
     }
 
-    private Task SendAsync(Op op) => Flow.SendAsync(op.Name, async (parent, cancellationToken) =>
+    private Task SendAsync(Op op) => FlowOf(op).SendAsync(op.Name, async (parent, cancellationToken) =>
     {
         if (op.ForgetParent) return;
         QueueEntry[] entries = [.. op.Children.Select(body => new QueueEntry(Encoding.UTF8.GetBytes(body)))];

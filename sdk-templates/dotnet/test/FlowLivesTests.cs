@@ -48,12 +48,29 @@ public sealed partial class FlowScopeTests
         Assert.Empty(await _log.TakeAsync(_client));
     }
 
-    [Fact]
-    public async Task AGracefulCancelAlsoEndsAWaitBesideTheCancelledStep()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task AGracefulCancelAlsoEndsAWaitBesideTheCancelledStep(bool isShielded)
     {
-        QueueJobRecord record =
-            await CancelDuringStepAsync((flow, _, think) => Task.WhenAll(think(), flow.WaitAsync("approval")));
+        QueueJobRecord record = await CancelDuringStepAsync((flow, _, think) =>
+            Task.WhenAll(think(), (isShielded ? flow.Shielded() : flow).WaitAsync("approval")));
         Assert.Equal(QueueJobState.Cancelled, record.State);
+    }
+
+    [Fact]
+    public async Task TheShieldedViewSharesNamesAndPatchesAndEndsWithItsFlow()
+    {
+        Flow safe = null!;
+        string result = await ResultAsync(async flow =>
+        {
+            safe = flow.Shielded();
+            Assert.Same(flow.PatchedAsync("box"), safe.PatchedAsync("box"));
+            await flow.StepAsync("close", Done);
+            return (await Assert.ThrowsAsync<StepFailedException>(() => safe.StepAsync("close", Fail, OneTry))).Step;
+        });
+        Assert.Equal("close#2", result);
+        await Assert.ThrowsAsync<StaleHandleException>(() => safe.StepAsync("late", Done));
     }
 
     [Theory]

@@ -23,15 +23,20 @@ public sealed record FlowSignal<T>(string Name, T Value);
 /// Values are JSON unless a call has a codec, which trimmed and native AOT programs need. A <c>byte[]</c> or
 /// <c>ReadOnlyMemory&lt;byte&gt;</c> is stored as it is, and a <c>string</c> can also be read from plain text. A value
 /// that does not decode ends the flow with <c>payload.invalid</c>. After a graceful cancel of the job, a step, send or
-/// wait throws <see cref="FlowCancelledException"/>.
+/// wait throws <see cref="FlowCancelledException"/>, unless it is called on <see cref="Shielded"/>.
 /// </remarks>
 public sealed partial class Flow
 {
     private readonly FlowScope _scope;
     private readonly FlowRequests _requests;
-    private readonly Dictionary<string, Task<bool>> _patches = []; // also the lock
+    private readonly Dictionary<string, Task<bool>> _patches; // also the lock
+    private readonly bool _isShielded;
 
-    internal Flow(FlowScope scope) => (_scope, _requests) = (scope, new(scope));
+    internal Flow(FlowScope scope) => (_scope, _requests, _patches) = (scope, new(scope), []);
+
+    /// <summary>Makes the shielded view of a flow.</summary>
+    private Flow(Flow flow) =>
+        (_scope, _requests, _patches, _isShielded) = (flow._scope, flow._requests, flow._patches, true);
 
     private string Route => _scope.Job.Reservation.Route;
 
@@ -72,8 +77,8 @@ public sealed partial class Flow
     /// The last try has failed. Once the flow continues after this, every later run gets the same exception.
     /// </exception>
     /// <exception cref="FlowCancelledException">
-    /// The job has a graceful cancel, and the step has no <see cref="StepOptions.Shield"/>. That cancels a running
-    /// function, whose value still counts if it comes within 5 seconds (<c>queue_timeout_grace</c>).
+    /// The job has a graceful cancel, and the step is not shielded. That cancels a running function, whose value still
+    /// counts if it comes within 5 seconds (<c>queue_timeout_grace</c>).
     /// </exception>
     [RequiresUnreferencedCode(JsonRules.Reflects)]
     [RequiresDynamicCode(JsonRules.Reflects)]
@@ -84,7 +89,7 @@ public sealed partial class Flow
     public Task<T> StepAsync<T>(
         string name, ICodec<T> codec, Func<CancellationToken, Task<T>> run, StepOptions? options = null)
     {
-        return _scope.CallAsync(name, BeginAsync, call => Decode(call, StepCodecs.OfStep(codec)));
+        return CallAsync(name, BeginAsync, call => Decode(call, StepCodecs.OfStep(codec)));
 
         Task BeginAsync(FlowCall call)
         {
@@ -102,7 +107,7 @@ public sealed partial class Flow
     /// <summary>Is a step without a value.</summary>
     public Task StepAsync(string name, Func<CancellationToken, Task> run, StepOptions? options = null)
     {
-        return _scope.CallAsync(
+        return CallAsync(
             name, call => _requests.StepAsync(call, run is null ? null : TryAsync, options ?? new()), _ => true);
 
         async Task<Encoded> TryAsync(CancellationToken cancellationToken)
@@ -121,7 +126,7 @@ public sealed partial class Flow
     /// function is tried once, and its error ends the flow.
     /// </param>
     public Task SendAsync(string name, Func<QueueParent, CancellationToken, Task> send) =>
-        _scope.CallAsync(name, call => _requests.SendAsync(call, send), _ => true);
+        CallAsync(name, call => _requests.SendAsync(call, send), _ => true);
 
     /// <summary>
     /// Waits for the children that were sent with this name, or else for the next signal with it. It returns null
@@ -139,7 +144,7 @@ public sealed partial class Flow
     /// (<c>queue_flow_wait_ms_max</c>). Null sets none.
     /// </param>
     public Task<FlowSignal?> WaitAsync(string name, TimeSpan? timeout = null) =>
-        _scope.CallAsync(name, call => _requests.WaitAsync(call, new(timeout)), SignalOf);
+        CallAsync(name, call => _requests.WaitAsync(call, new(timeout)), SignalOf);
 
     /// <summary>Is <see cref="WaitAsync(string, TimeSpan?)"/> for a signal with a value.</summary>
     [RequiresUnreferencedCode(JsonRules.Reflects)]
@@ -149,14 +154,14 @@ public sealed partial class Flow
 
     /// <summary>Is a wait whose value a codec decodes.</summary>
     public Task<FlowSignal<T>?> WaitAsync<T>(string name, TimeSpan? timeout, ICodec<T> codec) =>
-        _scope.CallAsync(name, call => _requests.WaitAsync(call, new(timeout)), call => SignalOf(call, codec));
+        CallAsync(name, call => _requests.WaitAsync(call, new(timeout)), call => SignalOf(call, codec));
 
     /// <summary>
     /// Suspends the job until a time has passed since a run first reached this call. A signal with the name wakes it
     /// early.
     /// </summary>
     public Task SleepAsync(string name, TimeSpan duration) =>
-        _scope.CallAsync(name, call => _requests.SleepAsync(call, new(duration)), SignalOf);
+        CallAsync(name, call => _requests.SleepAsync(call, new(duration)), SignalOf);
 
     /// <summary>
     /// Waits for the first of several signals or sends, and returns it, or null after the timeout. The others remain
@@ -182,7 +187,7 @@ public sealed partial class Flow
     /// results. It needs await or consume access to their queues.
     /// </summary>
     public Task<IReadOnlyList<QueueStepJob>> ResultsAsync(string name) =>
-        _scope.CallAsync(name, _requests.ResultsAsync, call => call.Children!);
+        CallAsync(name, _requests.ResultsAsync, call => call.Children!);
 
     /// <summary>Is <see cref="ResultsAsync(string)"/>, and decodes the results.</summary>
     [RequiresUnreferencedCode(JsonRules.Reflects)]
@@ -192,7 +197,7 @@ public sealed partial class Flow
 
     /// <summary>Lists children whose results a codec decodes.</summary>
     public Task<IReadOnlyList<TypedStepJob<T>>> ResultsAsync<T>(string name, ICodec<T> codec) =>
-        _scope.CallAsync<IReadOnlyList<TypedStepJob<T>>>(name, _requests.ResultsAsync, call =>
+        CallAsync<IReadOnlyList<TypedStepJob<T>>>(name, _requests.ResultsAsync, call =>
         {
             var results = new Coding<T>(StepCodecs.OfSignal(codec), Route);
             return [.. call.Children!.Select(child => TypedSteps.Decode(child, results))];
@@ -209,7 +214,7 @@ public sealed partial class Flow
         lock (_patches)
         {
             if (!_scope.IsInsideStep && _patches.TryGetValue(step, out Task<bool>? answer)) return answer;
-            return _patches[step] = _scope.CallAsync(
+            return _patches[step] = CallAsync(
                 step, call => _requests.PatchedAsync(call, name), call => Decode(call, PatchCodec.Instance));
         }
     }
@@ -229,11 +234,27 @@ public sealed partial class Flow
     /// </param>
     public void Removed(string name) => _scope.Remove(name ?? "");
 
+    /// <summary>
+    /// Returns a view of this flow whose steps, sends, waits and sleeps a graceful cancel does not interrupt. The
+    /// children of its sends are not cancelled either. Use it for a clean-up that must finish even if the cancel
+    /// arrives meanwhile. The next step, send or wait on the flow itself then throws
+    /// <see cref="FlowCancelledException"/>.
+    /// </summary>
+    /// <remarks>
+    /// This makes no request. The view shares the flow's steps and their order, and ends with it. A shielded wait still
+    /// throws if a concurrent call throws <see cref="FlowCancelledException"/>, because no clean-up could begin during
+    /// that wait.
+    /// </remarks>
+    public Flow Shielded() => _isShielded ? this : new(this);
+
+    private Task<T> CallAsync<T>(string name, Func<FlowCall, Task> run, Func<FlowCall, T> decode) =>
+        _scope.CallAsync(name, _isShielded, run, decode);
+
     private Task<T> WaitForFirstAsync<T>(IEnumerable<string> names, WaitLimit limit, Func<FlowCall, T> decode)
     {
         string[] all = [.. (names ?? []).Select(name => name ?? "").Distinct()];
         string first = FlowRequests.NameOfFirst(all);
-        return _scope.CallAsync(first, call => _requests.FirstAsync(call, all, limit), decode);
+        return CallAsync(first, call => _requests.FirstAsync(call, all, limit), decode);
     }
 
     private static FlowSignal? SignalOf(FlowCall call) => call.Value is null ? null : new(call.Name);

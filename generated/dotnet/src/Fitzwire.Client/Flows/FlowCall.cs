@@ -32,7 +32,7 @@ internal sealed class FlowCall(string name, bool isOrdered, Task task, Action<Fl
     /// <summary>Whether the journal neither records nor holds it .</summary>
     public bool IsAdded { get; set; }
 
-    /// <summary>Whether it is a step that no graceful cancel ends.</summary>
+    /// <summary>Whether a graceful cancel spares it, and the children that it sends .</summary>
     public bool IsShielded { get; set; }
 
     /// <summary>Whether its function has begun, or its wait has asked the broker.</summary>

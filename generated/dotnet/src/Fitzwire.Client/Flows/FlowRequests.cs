@@ -24,7 +24,8 @@ internal sealed class FlowRequests(FlowScope scope)
     /// <summary>Gets the result of a step with a function of the program.</summary>
     public Task StepAsync(FlowCall call, Func<CancellationToken, Task<Encoded>>? function, StepOptions options)
     {
-        (call.IsAdded, call.IsShielded) = (options.Added, options.Shield);
+        call.IsAdded = options.Added;
+        call.IsShielded |= options.Shield;
         BeginStep(call);
         var tries = new StepTries(scope, call, function ?? throw NoFunction(call), options);
         return FinishStepAsync(call, _ => tries.RunAsync());
@@ -181,7 +182,7 @@ internal sealed class FlowRequests(FlowScope scope)
             }
             if (scope.Open.IsCancellationRequested) return; // the children are sent, and no call returns any more
             scope.CheckOpen();
-            stored = await CheckpointOf(call).FindAsync(scope.Working);
+            stored = await CheckpointOf(call).FindAsync(call.IsShielded, scope.Working);
         }
         if (stored is null || IsUnused(stored)) throw FlowCall.Rejection(call.Step, Defaults.FlowSentNothingMessage);
         TakeSend(call, stored);
@@ -210,7 +211,7 @@ internal sealed class FlowRequests(FlowScope scope)
     /// </summary>
     private async Task MarkIfSentInPartAsync(FlowCall call)
     {
-        if (await CheckpointOf(call).FindAsync(scope.Working) is not { Jobs: > 0 }) return;
+        if (await CheckpointOf(call).FindAsync(call.IsShielded, scope.Working) is not { Jobs: > 0 }) return;
         var failure = new Wire.QueueStepFailure
         {
             ErrorType = "",
@@ -300,7 +301,13 @@ internal sealed class FlowRequests(FlowScope scope)
         await StoreFailuresAsync(call);
         while (Held.IsWaiting) await Held.Waiting; // a replay can overlap two waits that an earlier run has not
         call.HasBegun = true;
-        var wait = new StepWait(scope.Job, call.Step) { Any = any, Entry = call.Entry };
+        var wait = new StepWait(scope.Job, call.Step)
+        {
+            Any = any,
+            Entry = call.Entry,
+            // No clean-up could begin during this wait, so a cancel that another call has got ends it too.
+            IsShielded = call.IsShielded && !Results.HasCancelSince(call),
+        };
         byte[]? value = await wait.RunAsync(limit);
         if (!wait.IsCancelled) return value;
         scope.Cancel.Notice();

@@ -42,5 +42,5 @@ public sealed partial class Flow
         BeginRestartAsync(Encoded.Of(Restart, body, value => new Coding<T>(codec, Route).Encode(value)));
 
     private Task<Nothing> BeginRestartAsync(Encoded body) =>
-        _scope.CallAsync(Restart, call => _scope.RestartAsync(call, body), _ => default(Nothing));
+        CallAsync(Restart, call => _scope.RestartAsync(call, body), _ => default(Nothing));
 }

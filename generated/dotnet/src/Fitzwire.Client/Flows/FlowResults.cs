@@ -154,8 +154,10 @@ internal sealed class FlowResults(Job job, FlowJournal journal)
     /// Returns how many failures are stored before a wait asks the broker: also those that were returned while it held
     /// back. A graceful cancel among those comes later. It would end the job's request, and leave this wait running.
     /// </summary>
-    public int FailuresBefore(FlowCall wait) =>
-        _firstCancel is { } cancel && cancel >= wait.FailuresSeen ? cancel : FailureCount;
+    public int FailuresBefore(FlowCall wait) => HasCancelSince(wait) ? _firstCancel!.Value : FailureCount;
+
+    /// <summary>Whether the code has got its first graceful cancel since a wait began.</summary>
+    public bool HasCancelSince(FlowCall wait) => _firstCancel >= wait.FailuresSeen;
 
     /// <summary>Stores the first failures that were returned, because the handler is about to act on them.</summary>
     /// <param name="count">How many it has seen.</param>

@@ -173,13 +173,17 @@ internal sealed partial class FlowScope : IFlowRun
 
     /// <summary>Begins a call of the program, from any thread.</summary>
     /// <param name="name">The call's name.</param>
+    /// <param name="isShielded">Whether it was made on the shielded view.</param>
     /// <param name="run">Gets the result, and queues or holds it. Its error ends the scope.</param>
     /// <param name="decode">Makes the program's value, off the loop. Its error ends the scope too.</param>
-    public Task<T> CallAsync<T>(string? name, Func<FlowCall, Task> run, Func<FlowCall, T> decode)
+    public Task<T> CallAsync<T>(string? name, bool isShielded, Func<FlowCall, Task> run, Func<FlowCall, T> decode)
     {
         // Continuations run inline, or Task.WhenAny would choose its winner on the pool.
         var result = new TaskCompletionSource<T>();
-        var begun = new FlowCall(name ?? "", SynchronizationContext.Current == _context, result.Task, Complete);
+        var begun = new FlowCall(name ?? "", SynchronizationContext.Current == _context, result.Task, Complete)
+        {
+            IsShielded = isShielded,
+        };
         Engine.Loop.Do(() => Begin(begun, run));
         return result.Task;
 

@@ -121,7 +121,7 @@ internal sealed partial class FlowScope
         {
             if (call is not { Kind: FlowCallKind.Function, HasBegun: true, Entry: { } entry, Value: null }) continue;
             // If this fails, the step's result still carries the entry.
-            _ = new Checkpoint(Job, call.Step, entry).FindAsync(Working).Quietly();
+            _ = new Checkpoint(Job, call.Step, entry).FindAsync(call.IsShielded, Working).Quietly();
         }
     }
 }

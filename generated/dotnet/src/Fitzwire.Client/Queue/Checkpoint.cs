@@ -26,8 +26,10 @@ internal sealed class Checkpoint(Job job, string name, Wire.QueueStepCall? entry
     }
 
     /// <summary>Returns the step of a function that has begun, or null if the job has none with this name.</summary>
-    public async Task<Wire.QueueStep?> FindAsync(CancellationToken cancellationToken) =>
-        await BeginAsync(shield: true, stopping: false, cancellationToken) is { Steps: [var step] } ? step : null;
+    /// <param name="shield">Whether the call is shielded. The broker stores that for its wait and children.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    public async Task<Wire.QueueStep?> FindAsync(bool shield, CancellationToken cancellationToken) =>
+        await BeginAsync(shield, stopping: false, cancellationToken) is { Steps: [var step] } ? step : null;
 
     /// <summary>Reads the step before its function. Null: a graceful cancel ends the call .</summary>
     public Task<QueueStepsReply?> BeginAsync(bool shield, bool stopping, CancellationToken cancellationToken) =>

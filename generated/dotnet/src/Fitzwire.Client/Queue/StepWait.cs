@@ -40,6 +40,9 @@ internal sealed class StepWait(Job job, string name)
     /// <summary>The wait's entry in the journal .</summary>
     public Wire.QueueStepCall? Entry { get; init; }
 
+    /// <summary>Whether a graceful cancel spares the wait .</summary>
+    public bool IsShielded { get; init; }
+
     /// <summary>Whether a graceful cancel has ended the wait .</summary>
     public bool IsCancelled { get; private set; }
 
@@ -78,6 +81,7 @@ internal sealed class StepWait(Job job, string name)
             Any = Any,
             ResetAttempts = true,
             Call = Entry,
+            Shield = Conversions.UnlessZero(IsShielded),
         };
         using Stay? stay = Stay.Offer(job, request);
         try

@@ -15,7 +15,7 @@ public sealed partial class Flow
     /// cannot share that name, so call this before they begin.
     /// </remarks>
     public Task<DateTimeOffset> NowAsync() =>
-        _scope.CallAsync("clock:now", _requests.NowAsync, call => Decode(call, ClockCodec.Instance));
+        CallAsync("clock:now", _requests.NowAsync, call => Decode(call, ClockCodec.Instance));
 
     /// <summary>
     /// Suspends the job until a time on its clock. It returns at once if that time has passed, and a signal with the
@@ -24,7 +24,7 @@ public sealed partial class Flow
     /// <param name="name">The step's name.</param>
     /// <param name="time">It is at most 100 years ahead (<c>queue_flow_wait_ms_max</c>).</param>
     public Task SleepUntilAsync(string name, DateTimeOffset time) =>
-        _scope.CallAsync(name, call => _requests.SleepAsync(call, new(Until: time)), SignalOf);
+        CallAsync(name, call => _requests.SleepAsync(call, new(Until: time)), SignalOf);
 
     /// <summary>Is <see cref="WaitAsync(string, TimeSpan?)"/>, and times out at a time on the job's clock.</summary>
     /// <param name="name">The name of the send or signal.</param>
@@ -33,7 +33,7 @@ public sealed partial class Flow
     /// a signal that has already arrived or with null.
     /// </param>
     public Task<FlowSignal?> WaitUntilAsync(string name, DateTimeOffset until) =>
-        _scope.CallAsync(name, call => _requests.WaitAsync(call, new(Until: until)), SignalOf);
+        CallAsync(name, call => _requests.WaitAsync(call, new(Until: until)), SignalOf);
 
     /// <summary>Is <see cref="WaitUntilAsync(string, DateTimeOffset)"/> for a signal with a value.</summary>
     [RequiresUnreferencedCode(JsonRules.Reflects)]
@@ -43,7 +43,7 @@ public sealed partial class Flow
 
     /// <summary>Is a wait until a time, whose value a codec decodes.</summary>
     public Task<FlowSignal<T>?> WaitUntilAsync<T>(string name, DateTimeOffset until, ICodec<T> codec) =>
-        _scope.CallAsync(name, call => _requests.WaitAsync(call, new(Until: until)), call => SignalOf(call, codec));
+        CallAsync(name, call => _requests.WaitAsync(call, new(Until: until)), call => SignalOf(call, codec));
 
     /// <summary>
     /// Is <see cref="FirstAsync(IEnumerable{string}, TimeSpan?)"/>, and times out at a time on the job's clock.

@@ -3,9 +3,10 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>
-/// Tells a flow that its job has a graceful cancel. The calls in progress throw it, or else the next call that is not a
-/// step with <see cref="StepOptions.Shield"/>. Later calls run normally, so a <c>catch</c> or <c>finally</c> can clean
-/// up. The job then ends as cancelled, whether the handler returns or lets this exception escape.
+/// Tells a flow that its job has a graceful cancel. The calls in progress throw it, or else the next call that is not
+/// shielded by <see cref="Flow.Shielded"/> or <see cref="StepOptions.Shield"/>. Later calls run normally, so a
+/// <c>catch</c> or <c>finally</c> can clean up. The job then ends as cancelled, whether the handler returns or lets
+/// this exception escape.
 /// </summary>
 /// <remarks>
 /// It is no <see cref="StepFailedException"/>, so a fallback for a failed step does not run. It is no
