@@ -108,7 +108,7 @@ internal sealed class FlowRequests(FlowScope scope)
         if (stored.Cancelled is true) call.Failure = StoredCancel(call, stored);
         else if (stored.Failure is { } failure) call.Failure = StoredFailure(call, failure);
         else if (stored.ValueFile is { } file) call.Unfetched = file;
-        else call.Value = stored.Value ?? throw OtherKind(call);
+        else call.Value = stored.Value ?? throw scope.MeetOtherKind(call);
     }
 
     private static StepFailedException StoredFailure(FlowCall call, Wire.QueueStepFailure failure) =>
@@ -194,10 +194,10 @@ internal sealed class FlowRequests(FlowScope scope)
     }
 
     /// <summary>Takes the result of a send. If its step has children, a cancel belongs to their wait .</summary>
-    private static void TakeSend(FlowCall call, Wire.QueueStep stored)
+    private void TakeSend(FlowCall call, Wire.QueueStep stored)
     {
         if (HasChildren(stored)) return;
-        call.Failure = stored.Cancelled is true ? StoredCancel(call, stored) : throw OtherKind(call);
+        call.Failure = stored.Cancelled is true ? StoredCancel(call, stored) : throw scope.MeetOtherKind(call);
     }
 
     /// <summary>Returns the step whose failure records that a send lacks some of its children .</summary>
@@ -248,7 +248,7 @@ internal sealed class FlowRequests(FlowScope scope)
         if (await AwaitStepAsync(call, limit, steps) is { } winner)
         {
             int index = Array.IndexOf(steps, Encoding.UTF8.GetString(winner));
-            call.Name = index >= 0 ? names[index] : throw OtherKind(call);
+            call.Name = index >= 0 ? names[index] : throw FlowCall.Rejection(call.Step, Defaults.FlowOtherKindMessage);
             call.Step = _names.Wait(call.Name, call.IsOrdered);
             call.Entry = null; // the entry of the race stands for this wait too
             call.Value = await AwaitStepAsync(call, default);
@@ -286,7 +286,7 @@ internal sealed class FlowRequests(FlowScope scope)
         if (listed is { Cancelled: true }) return CancelWait(call);
         if (listed is { Closed: true })
         {
-            if (listed.Failure is not null) throw OtherKind(call);
+            if (listed.Failure is not null) throw scope.MeetOtherKind(call);
             if (listed.ValueFile is { } file) return await ValuesOf(call).FetchAsync(file, scope.Open);
             return listed.TimedOut ? null : listed.Value ?? [];
         }
@@ -350,9 +350,6 @@ internal sealed class FlowRequests(FlowScope scope)
     /// <summary>Whether a send has made the step. An empty batch makes one that is done without a value.</summary>
     private static bool HasChildren(Wire.QueueStep step) =>
         step is { Jobs: > 0 } or { State: Wire.QueueStepState.Done, Value: null, ValueFile: null, TimedOut: false };
-
-    private static FitzException OtherKind(FlowCall call) =>
-        FlowCall.Rejection(call.Step, Defaults.FlowOtherKindMessage);
 
     private static FitzException NoFunction(FlowCall call) => FlowCall.Rejection(call.Step, "has no function");
 }

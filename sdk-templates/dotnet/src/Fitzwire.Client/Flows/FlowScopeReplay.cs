@@ -19,6 +19,8 @@ internal sealed partial class FlowScope
         // Timers and threads can move a call of an earlier run into a wait that it had not overlapped.
         if (listed is null) CheckNoWait(call);
         else NoticeReached();
+        // A cancel would begin the clean-up during the replay, and the unreached entries would hold that for ever.
+        call.IsShielded |= call.IsAdded && Journal.Holds(isThreaded: false);
         if (call.IsAdded) return;
         call.HasListedEntry = listed is not null;
         call.Entry = listed ?? Journal.NewEntry(call.IsThreaded);
@@ -85,6 +87,20 @@ internal sealed partial class FlowScope
         await ParkAsync(limit);
         Diverge(call.Step, call.Step);
         throw ErrorOfCalls;
+    }
+
+    /// <summary>
+    /// Returns the error of a call whose step belongs to another kind of call. If the journal shows that an earlier run
+    /// has called that step, the code may have changed, so the run diverges and a rollback can continue the job.
+    /// </summary>
+    public Exception MeetOtherKind(FlowCall call)
+    {
+        if (Results.Listed(call.Step) is null or { Call: null, WaitCall: null })
+        {
+            return FlowCall.Rejection(call.Step, Defaults.FlowOtherKindMessage);
+        }
+        Diverge(call.Step, call.Step);
+        return ErrorOfCalls;
     }
 
     /// <summary>Diverges if an entry is unreached.</summary>
