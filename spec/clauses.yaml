@@ -311,7 +311,7 @@ clauses:
   Q-144: {proof: [{scenario: queue/FLOW-DENIED}]}
   Q-145: {proof: [{scenario: queue/FLOW-CHILDREN}]}
   Q-146: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestBacklogOfFlowsDrainsAtEveryLimit}, {test: broker/queue TestRoomModel}, {test: broker/queue TestFlowsEndTwoAtATimeBeyondTheSpare}, {test: broker/queue TestStepBooksItsValueAndIsStoredWhateverItsSize}, {test: broker/queue TestChildWaitsForTheRoomOfItsResultBeforeItRuns}, {test: broker/queue TestBacklogOfFlowsDrainsFromADiskThatSendsHaveFilled}, {test: broker/queue TestFlowThatSendsChildrenWithoutEndIsStopped}]}
-  Q-147: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestJobWaitsForRoomWithoutAnAttemptAndTheQueueSaysWhy}, {test: broker/queue TestWaitForRoomEndsLikeAnyDelay}]}
+  Q-147: {proof: [{scenario: queue/FLOW-ROOM}, {test: broker/queue TestJobWaitsForRoomWithoutAnAttemptAndTheQueueSaysWhy}, {test: broker/queue TestWaitForRoomEndsLikeAnyDelay}, {test: broker/queue TestJobWhoseSendIsRejectedWaitsForRoomWithoutAnAttempt}, {test: broker/queue TestJobsThatSendToTheirOwnFullQueueAllEnd}, {test: broker/queue TestJobWhoseCommitIsRejectedWaitsForRoom}, {test: broker/queue TestJobWhoseSendOrCommitMeetsAFullDiskWaitsForSpace}, {test: broker/queue TestRetryUsesAnAttemptUnlessRoomForItsOwnSendWouldHelp}]}
   # flows.md, SDKs
   Q-150: {proof: [{scenario: queue/FLOW-SDK-RECEIVED}]}
   Q-151: {proof: [{scenario: queue/FLOW-SDK-RECEIVED}]}
@@ -582,7 +582,7 @@ clauses:
   Q-76: {proof: [{test: broker/queue TestGroupsWaitForTheHandlersOfTheLastLeader}, {test: broker/queue TestOnlyExclusiveJobsWaitAfterAFailover}, {test: broker/cluster TestGroupsWaitAfterAHandoverOnlyIfOneWasReserved}, {test: broker/cluster TestJobControlOutlastsAFailover}, {test: internal/dev/e2e/quictest TestGroupWaitsForTheHandlerOfACrashedBroker}]}
   # queue-endings.md
   Q-70: {proof: [{test: broker/queue TestDefaultKeepYieldsToTheJobAndThePolicy}, {test: broker/queue TestRecordStaysForItsTime}, {test: broker/queue TestRecordsBeyondTheirLimitAreEvicted}, {test: broker/queue TestSlowJobKeepsItsRecord}, {scenario: queue/CONTROL-RECORDS}]}
-  Q-71: {proof: [{test: broker/queue TestFullStorageDropsOnlyTheResult}, {test: broker/queue TestDefaultResultIsNotDroppedForItsOwnUpload}, {scenario: queue/CONTROL-RECORDS}]}
+  Q-71: {proof: [{test: broker/queue TestResultsAreStoredUpToAnEighthBeyondTheQuota}, {test: broker/queue TestResultOfACommitOrALateCompletionIsStoredAtTheQuota}, {test: broker/queue TestResultsMayUseASixteenthOfTheReserve}, {test: broker/queue TestResultsDoNotTakeTheDiskOfOtherTenants}, {test: broker/queue TestFullStorageDropsOnlyTheResult}, {test: broker/queue TestDefaultResultIsNotDroppedForItsOwnUpload}, {scenario: queue/CONTROL-RECORDS}]}
   Q-72: {proof: [{test: broker/queue TestWaitEndsWithTheJob}, {test: broker/queue TestMemoryStorageDisownsIdsFromBeforeItsStart}, {scenario: queue/CONTROL-WAIT}, {scenario: queue/CONTROL-SDK-OUTAGE}]}
   Q-78: {proof: [{test: broker/queue TestLateWaitLearnsHowTheJobEnded}, {test: broker/queue TestLateWaitReportsOnlyDurableEndings}, {scenario: queue/CONTROL-WAIT}]}
   Q-80: {proof: [{test: broker/queue TestRecordOfACancelledJobSaysThatItWasCompleted}, {scenario: queue/CONTROL-RECALL}]}

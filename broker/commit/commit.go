@@ -76,7 +76,7 @@ func (c *commit) attempt() {
 	f.withLocks(locks, func() {
 		switch {
 		case busy != "":
-			f.ReplyError(c.session, c.call, wire.CodeCommitBusy, busy)
+			c.rejectForStore(f, busy)
 		case !accepting(locks) || int64(f.Waiting()) >= f.Limits.StorageWaitingMax:
 			f.ReplyError(c.session, c.call, wire.CodeCommitBusy, domain.TextNotAccepted)
 		case rejection != nil:
@@ -100,6 +100,14 @@ func (c *commit) refusal() (busy, full string) {
 		return reason, ""
 	}
 	return tenant.Refusal(store.Removing), reason
+}
+
+// rejectForStore answers with either reason of refusal. It runs under all locks.
+func (c *commit) rejectForStore(f *family, reason string) {
+	if c.queue != nil {
+		c.queue.NoteRefusal(c.session, reason)
+	}
+	f.ReplyError(c.session, c.call, wire.CodeCommitBusy, reason)
 }
 
 // holdFiles keeps the files of all parts for one attempt, or rejects the first part that cannot name its own.
@@ -137,7 +145,7 @@ func (c *commit) decide(f *family, shares []domain.Share, full string) {
 		}
 	}
 	if full != "" && c.queue.Freed() < int64(c.rowBytes) {
-		f.ReplyError(c.session, c.call, wire.CodeCommitBusy, full)
+		c.rejectForStore(f, full)
 		return
 	}
 	batch := make(store.Batch, 0, opsPerPart*c.parts)

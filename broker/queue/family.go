@@ -39,6 +39,7 @@ type family struct {
 
 	leaders   leaders
 	roomTimer roomTimer
+	sendWaits sendWaits
 	patrol    patrol
 
 	indexLowWater, quotaLowWater state.LowWater
@@ -64,7 +65,7 @@ type family struct {
 func (f *family) Init() {
 	f.attempts.family, f.Stored.Family, f.keeping = f, &f.Base, map[*backlog.Job]int{}
 	f.steering, f.Bodies = map[uint64]int{}, &f.domain.bodies
-	f.copying = map[*flow.Node][]*flow.Step{}
+	f.copying, f.sendWaits = map[*flow.Node][]*flow.Step{}, sendWaits{}
 	f.Budget, f.roomTimer.family, f.patrol.family = f.domain.Budget, f, f
 	f.waiters = waiters{family: f, byJob: map[*backlog.Job]*list.List{}, bySession: map[uint64][]*waiter{}}
 	f.stays = stays{family: f, byJob: map[*backlog.Job]*stay{}, bySession: map[uint64]int64{}}
@@ -170,6 +171,7 @@ func (f *family) Drop(session uint64) {
 		f.waiters.bySession[session][0].drop()
 	}
 	f.stays.dropSession(session)
+	delete(f.sendWaits, session)
 	if w := f.Matcher.Workers()[session]; w != nil {
 		w.End()
 	}

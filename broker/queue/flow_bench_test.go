@@ -38,6 +38,15 @@ func BenchmarkSleeping(b *testing.B) {
 	})
 }
 
+// BenchmarkSend reports the CPU time of a send to a queue that is far from every limit.
+func BenchmarkSend(b *testing.B) {
+	s, cpuBefore := inMemory(b, nil).session(), processCPU(b)
+	for b.Loop() {
+		s.enqueue(jobs, "order")
+	}
+	b.ReportMetric(float64((processCPU(b)-cpuBefore).Nanoseconds())/float64(b.N), "cpu-ns/send")
+}
+
 // BenchmarkTenSteps reports the CPU time and the fsyncs of a flow with ten steps, with and without their entries.
 func BenchmarkTenSteps(b *testing.B) {
 	for _, journal := range []bool{false, true} {

@@ -16,19 +16,14 @@ func (f *family) runsJobs(session uint64) bool {
 	return w != nil && w.Held.Jobs().Len() > 0
 }
 
-// checkQuota returns what a send needs of the store, and whether nothing but the family's quota would reject it. It may
-// ask the disk, so it precedes the lock.
-func checkQuota(t store.Tenant) (need store.Need, exceeded bool) {
-	if t.Quota() == 0 {
-		return store.Adding, false
+// checkStorage returns why the store takes no send, unless that is nothing but the family's quota. It may ask the disk,
+// so it precedes the lock.
+func checkStorage(t store.Tenant) (refusal string, overQuota bool) {
+	if refusal = t.Refusal(store.Adding); refusal == "" || t.Quota() == 0 {
+		return refusal, false
 	}
-	if t.Refusal(store.Adding) == "" {
-		return store.Removing, false
-	}
-	if _, refusal := t.BeyondQuota(); refusal != "" {
-		return store.Adding, false
-	}
-	return store.Removing, true
+	_, refusal = t.BeyondQuota()
+	return refusal, refusal == ""
 }
 
 // admitsFollowUp reports whether a session's send is admitted although a limit of the index, or the quota, is reached.

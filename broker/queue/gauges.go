@@ -20,8 +20,10 @@ type gauge struct {
 	shared bool // by all families
 }
 
-// The names of the limits of storage, and how many limits there are in all.
+// The names of the limits of a queue and of storage, and how many limits there are in all.
 const (
+	depthLimit = "queue_depth_max"
+	bytesLimit = "queue_bytes_max"
 	quotaLimit = "storage_quota"
 	filesLimit = "attachment_family_bytes_max"
 	diskLimit  = state.DiskLimit
@@ -109,10 +111,10 @@ func (f *family) queueGauges(all []gauge, n *backlog.Need) []gauge {
 		depth, bytes, stats = q.Depth(), f.BytesOf(q), q.Stats()
 	}
 	if n.Jobs > 0 {
-		all = append(all, f.gauge("queue_depth_max", admission.Jobs, f.Limits.QueueDepthMax, depth, stats.Children.Jobs))
+		all = append(all, f.gauge(depthLimit, admission.Jobs, f.Limits.QueueDepthMax, depth, stats.Children.Jobs))
 	}
 	held := f.Flows.ValueBytesOf(n.Path) + stats.Children.Bytes + stats.BookedRows
-	return append(all, f.gauge("queue_bytes_max", admission.Rows, f.Limits.QueueBytesMax, bytes+stats.BookedRows, held))
+	return append(all, f.gauge(bytesLimit, admission.Rows, f.Limits.QueueBytesMax, bytes+stats.BookedRows, held))
 }
 
 // bookingOf returns what a flow that holds own books for some values, which are expected to have so many bytes. They

@@ -75,7 +75,7 @@ type ending struct {
 	freeSlot bool               // it leaves no stub
 	cause    rows.Cause         // replaces the job's last error, if it is set
 	result   rows.Result
-	noRoom   bool // for the result
+	noRoom   bool // for the result, in a record that was asked for and in the stream of endings
 
 	defaultResult rows.Result // the result as a default record can have it
 }

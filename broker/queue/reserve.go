@@ -159,6 +159,7 @@ func (f *family) pick(r *matching.Request, only *backlog.Queue) (taken []reserva
 		f.Jobs.Reserve(j, r.Worker.Session.Number(), x.token, terms, now, r.Reservation)
 		f.book(j, booking)
 		f.stays.noteDelivery(j, r)
+		f.sendWaits.noteDelivery(j)
 		if r.Routed() {
 			q.Rotate(r.Takes)
 		}

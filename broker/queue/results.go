@@ -48,7 +48,7 @@ func (c *settlements) keepLateResult(f *family, late *history.LateCompletion) {
 	}
 	r := f.Endings.Record(late.ID, e)
 	r.State, r.Cause = wire.QueueJobStateCompleted, rows.CompletedAfterCancel
-	c.lateResults = append(c.lateResults, f.saveResult(&c.batch, strings.Clone(late.Path), *r, c.defaultResult(late.Result)))
+	c.lateResults = append(c.lateResults, f.saveResult(&c.batch, strings.Clone(late.Path), *r, c.defaultResult(f, late.Result)))
 }
 
 // The messages of queue.result_dropped. %d is the job's ID.

@@ -234,7 +234,7 @@ func TestUploadOfAResultStopsCountingAtTheCompletion(t *testing.T) {
 			t.Run(name+"/"+how, func(t *testing.T) {
 				w, s := withBacklog(t, resultQuota*3/4)
 				id := s.send(e)
-				d, file := s.next(), s.sized(resultQuota/3)
+				d, file := s.next(), s.sized(resultQuota/2)
 				switch how {
 				case "settle":
 					reader := w.historian()

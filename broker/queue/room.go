@@ -137,6 +137,14 @@ func (g growth) check(f *family, r pattern.Route, session uint64) *domain.Reject
 	if rejection := g.checkCounts(f); rejection != nil {
 		return rejection
 	}
+	if limit, rejection := g.checkLimits(f, r, session); rejection != nil {
+		return f.reviewRejection(session, r, g, limit, rejection)
+	}
+	return nil
+}
+
+// checkLimits is the part of check that has a spare. It also returns the name of the limit that is reached.
+func (g growth) checkLimits(f *family, r pattern.Route, session uint64) (limit string, _ *domain.Rejection) {
 	var deadLetters uint64
 	var depth, bytes int64
 	if q := f.Jobs.Queue(r.Path()); q != nil {
@@ -150,19 +158,19 @@ func (g growth) check(f *family, r pattern.Route, session uint64) *domain.Reject
 	crowds := g.index > 0 && f.CrowdsOut(r.Path(), g.index, index.Free)
 	switch {
 	case exceeds(depth, g.depth, f.Limits.QueueDepthMax):
-		return full("queue_depth_max", "queue", deadLetters)
+		return depthLimit, full(depthLimit, "queue", deadLetters)
 	case exceeds(bytes, g.bytes, f.Limits.QueueBytesMax):
-		return full("queue_bytes_max", "queue", deadLetters)
+		return bytesLimit, full(bytesLimit, "queue", deadLetters)
 	case (crowds || g.index > max(index.Free, 0)) && f.admitsFollowUp(session, r.Path(), g, index.Limit):
-		return nil
+		return "", nil
 	case exceeds(0, g.index, index.Free):
-		return full(index.Limit, "family", f.Jobs.Totals().Jobs[backlog.Dead])
+		return index.Limit, full(index.Limit, "family", f.Jobs.Totals().Jobs[backlog.Dead])
 	case crowds:
 		rejection := full(index.Limit, "queue", deadLetters)
 		rejection.Text += "; the rest of the index is kept for the tenant's smaller queues"
-		return rejection
+		return index.Limit, rejection
 	}
-	return nil
+	return "", nil
 }
 
 // checkCounts is the part of check that has no spare for flows.

@@ -36,6 +36,7 @@ type roomJob struct {
 	route, group                   string
 	root                           *roomJob
 	calls                          []*roomCall
+	kept                           bool // it leaves a record, which no flow's end frees
 
 	id                       uint64
 	awaited                  *roomCall // the signal for which it is suspended
@@ -44,7 +45,11 @@ type roomJob struct {
 
 func (j *roomJob) entry() entry {
 	body := fmt.Appendf(nil, "%-*d", j.bodyBytes, j.number)
-	return entry{Body: body, Group: j.group, HasGroup: j.group != "", MaxAttempts: 1, HasMaxAttempts: true}
+	e := entry{Body: body, Group: j.group, HasGroup: j.group != "", MaxAttempts: 1, HasMaxAttempts: true}
+	if j.kept {
+		return keptFor(hourMs, e)
+	}
+	return e
 }
 
 // need returns more bytes than the job and its descendants can hold together.
@@ -146,6 +151,9 @@ func (m *roomModel) planFlow(family uint32) *roomJob {
 			m.planCalls(j, 0)
 		}
 		if j.need() <= m.flowBytes {
+			if m.keepsResults {
+				j.kept, j.resultBytes = true, m.IntN(bounds.QueueResultBytesMax)
+			}
 			return j
 		}
 	}
@@ -185,7 +193,9 @@ func (m *roomModel) proceed(r *roomRun) bool {
 	c, name := r.calls[r.next], fmt.Sprint("call-", r.next)
 	switch {
 	case c.kind == roomFollowUp:
-		m.followUp(r, c)
+		if !m.followUp(r, c) {
+			return false
+		}
 	case c.kind == roomStep && r.admitted:
 		if !m.storeValue(r, c, name) {
 			return true
@@ -242,12 +252,18 @@ func (m *roomModel) await(r *roomRun, c *roomCall, name string) (done bool) {
 	return false
 }
 
-// followUp sends a job without a parent. Its rejection is the handler's to deal with, and this one does without.
-func (m *roomModel) followUp(r *roomRun, c *roomCall) {
-	if !c.happened {
-		c.happened = true
-		m.send(r.worker, m.newJob(r.family, mail, nil))
+// followUp sends a job without a parent, and reports whether the handler still runs. A rejection fails its only
+// attempt. On a small disk it does without the job instead, because there such a send gets no spare.
+func (m *roomModel) followUp(r *roomRun, c *roomCall) bool {
+	if c.happened {
+		return true
 	}
+	rejection := m.send(r.worker, m.newJob(r.family, anyOf(m, mail, r.route), nil))
+	if c.happened = rejection == "" || m.diskBytes > 0; !c.happened {
+		m.reached["a handler fails because its send is rejected"] = true
+		m.settle(r, outcome(r.delivery, again, "send: "+rejection))
+	}
+	return c.happened
 }
 
 // upload returns a value in the form that its size needs. Only a full disk may reject it.

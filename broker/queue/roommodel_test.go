@@ -28,6 +28,7 @@ type roomLoad struct {
 	flowBytes                        int // the most that one flow needs
 	grouped                          bool
 	greedy                           bool // every flow needs all of flowBytes
+	keepsResults                     bool // every flow leaves a record with a result
 	limited                          []string
 	diskBytes                        int64  // above the reserve, or 0 for a large disk
 	remedy                           string // if not empty, signals are withheld until an operator has used it
@@ -65,13 +66,11 @@ func (m *roomModel) chooseLoad(seed uint64) {
 		m.diskBytes = int64(anyOf(m, 8, 64, 256)) << 10
 	}
 	m.greedy = seed%4 == 3
+	m.keepsResults = seed%3 == 2 && m.remedy != "purge" // a purge of records waits for the clock, which it would stop
 }
 
 func (m *roomModel) chooseLimits(l *bounds.Limits) {
 	l.StorageReserveBytes = int64(16 * m.flowBytes) // the bound on a flow where sends fill the disk
-	if m.greedy {                                   // the rows of their waits are stored without asking, and rival a spare that is this small
-		l.StorageReserveBytes += 256 << 10
-	}
 	scale := anyOf[int64](m, 1, 2, 4)
 	for _, limit := range []struct {
 		name string
@@ -144,12 +143,17 @@ func (m *roomModel) admits(code wire.Code) bool {
 	return code == 0
 }
 
-func (m *roomModel) send(s historian, j *roomJob) {
+// send returns the message of a rejection, or the empty string.
+func (m *roomModel) send(s historian, j *roomJob) (rejection string) {
 	var reply wire.QueueEnqueueBatchReply
-	if m.admits(s.Call(wire.TypeQueueEnqueueBatch, &wire.QueueEnqueueBatchRequest{Route: j.route, Entries: []entry{j.entry()}}, &reply)) {
-		j.id, m.sent = reply.FirstID, append(m.sent, j)
-		m.progress()
+	r := s.Send(wire.TypeQueueEnqueueBatch, &wire.QueueEnqueueBatchRequest{Route: j.route, Entries: []entry{j.entry()}})
+	m.Settle()
+	if !m.admits(r.Result(&reply)) {
+		return r.Text()
 	}
+	j.id, m.sent = reply.FirstID, append(m.sent, j)
+	m.progress()
+	return ""
 }
 
 // ask makes a request that precedes an effect. It ends the attempt if there is no room.
@@ -340,6 +344,7 @@ func TestRoomModel(t *testing.T) {
 		})
 	}
 	situations := []string{
+		"a handler fails because its send is rejected",
 		"a value is a file", "jobs wait for the disk", "jobs wait for room at a restart",
 		"cancel frees waiting jobs", "purge frees waiting jobs", "a higher limit frees waiting jobs",
 	}

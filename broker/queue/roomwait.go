@@ -28,11 +28,20 @@ const (
 )
 
 // shortageOf returns the rejection for lack of room that explains how a handler has ended its attempt, or nil.
-func shortageOf(j *backlog.Job, e *outcome.Event) *backlog.Shortage {
-	if e.Kind == outcome.Retried || e.Kind == outcome.Snoozed && e.Delay <= stepPause {
-		return j.Run().Shortage
+func (f *family) shortageOf(j *backlog.Job, e *outcome.Event) *backlog.Shortage {
+	s := j.Run().Shortage
+	switch {
+	case e.Kind == outcome.Snoozed && e.Delay <= stepPause:
+		return s
+	case e.Kind != outcome.Retried:
+		return nil
+	case s != nil:
+		return s
 	}
-	return nil
+	if s = f.sendWaits.quotedIn(j, e.Reason); s != nil {
+		s.NotBefore = f.Clock.Now().Add(stepPause)
+	}
+	return s
 }
 
 // awaitRoom returns the fate of a job that waits for room. It uses no attempt.
@@ -72,6 +81,9 @@ func (f *family) retryWhereRoom() {
 // hasRoomFor reports whether a line's first job would get room after those that are already retrying.
 func (f *family) hasRoomFor(l *backlog.RoomLine) bool {
 	j := l.First()
+	if j.Shortage().Send {
+		return f.hasRoomForSend(j.Shortage(), int64(l.Retrying()))
+	}
 	n := &j.Shortage().Need
 	limit := f.checkRoom(j, admission.Work, n, int64(l.Retrying())).limit
 	f.roomTimer.needsDisk = f.roomTimer.needsDisk || limit == diskLimit || limit == shareLimit

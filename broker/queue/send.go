@@ -128,8 +128,15 @@ func (d *Domain) sendValid(
 		})
 		return
 	}
-	need, overQuota := checkQuota(d.Store.For(s.Family()))
-	d.Execute(s, call, need, bytes, func(f *family, now clock.Instant) {
+	refusal, overQuota := checkStorage(d.Store.For(s.Family()))
+	if refusal != "" {
+		if store.IsFull(refusal) {
+			d.Look(s.Family(), func(f *family) { f.noteFullStorage(s.Number(), refusal) })
+		}
+		d.ReplyDispatchError(s, call, wire.CodeQueueFull, refusal)
+		return
+	}
+	d.Execute(s, call, store.Reading, bytes, func(f *family, now clock.Instant) {
 		f.Serve(now)
 		v := f.checkIdempotency(r, key)
 		if v.Resent { // even if the queue is full
@@ -242,7 +249,9 @@ func (f *family) checkSend(p *plan, r pattern.Route, jobs []Job, v dedup.Verdict
 		return rejection
 	}
 	if p.overQuota && !f.admitsFollowUp(p.session, r.Path(), g, quotaLimit) {
-		return f.noRoom(quotaLimit, r.Path())
+		if rejection := f.reviewRejection(p.session, r, g, quotaLimit, f.noRoom(quotaLimit, r.Path())); rejection != nil {
+			return rejection
+		}
 	}
 	return g.check(f, r, p.session)
 }

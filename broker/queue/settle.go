@@ -97,9 +97,8 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 				reply.Stale = append(reply.Stale, x.MessageID)
 				counts[staleSettlement]++
 				if x.Outcome == wire.QueueOutcomeComplete {
-					late := history.LateCompletion{
-						Path: r.Path(), ID: x.MessageID, SentMs: x.SentAt, Result: resultOf(&x), NoRoom: changes.noRoom,
-					}
+					late := history.LateCompletion{Path: r.Path(), ID: x.MessageID, SentMs: x.SentAt, Result: resultOf(&x)}
+					late.NoRoom = !changes.admitsResult(f, nil, late.Result)
 					changes.keepLateResult(f, &late)
 					amends = f.completeLate(late) || amends
 					f.Store.Disown(late.Result.File, nil)
@@ -143,26 +142,15 @@ type settlements struct {
 	removed []removal
 	failed  []fate
 	steps   []*flow.Step // that the batch writes
-	noRoom  bool         // for reasons and results; workers must still be able to go on in full storage (ST-06)
+	noRoom  bool         // storage is full, so reasons are not stored, and results are limited (ST-06)
 
-	onlyQuota   bool                 // nothing but the family's quota causes noRoom
+	resultBytes int64                // of the results that the batch adds despite noRoom
 	lateResults []*rows.ResultExpiry // the default records of cancelled jobs
 }
 
 // measureRoom may ask the disk, so it precedes the lock.
 func (c *settlements) measureRoom(d *Domain, family uint32) {
-	tenant := d.Store.For(family)
-	c.noRoom, c.onlyQuota = tenant.Refusal(store.Adding) != "", false
-	if c.noRoom {
-		_, refusal := tenant.BeyondQuota()
-		c.onlyQuota = refusal == ""
-	}
-}
-
-// defaultResult returns a result as a default record can have it. The quota does not drop a large one, whose own upload
-// may be what has used it up. The sweeper deletes the record if it does not fit.
-func (c *settlements) defaultResult(r rows.Result) rows.Result {
-	return r.Storable(c.noRoom && !(c.onlyQuota && r.File.Present()))
+	c.noRoom = d.Store.For(family).Refusal(store.Adding) != ""
 }
 
 // losesResult reports whether a step needs the result of a completion, and the worker has not delivered it. Only the
@@ -177,8 +165,9 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 		x.Outcome, x.Reason = wire.QueueOutcomeRetry, []byte("the worker could not store the result, which a step needs")
 	}
 	if x.Outcome == wire.QueueOutcomeComplete {
-		e := ending{state: wire.QueueJobStateCompleted, byHolder: x.Token == j.Token(), result: resultOf(x), noRoom: c.noRoom}
-		e.defaultResult = c.defaultResult(e.result)
+		e := ending{state: wire.QueueJobStateCompleted, byHolder: x.Token == j.Token(), result: resultOf(x)}
+		e.defaultResult = c.defaultResult(f, e.result)
+		e.noRoom = (j.KeepFinishedMs() > 0 || streamsEnding(j)) && !c.admitsResult(f, j, e.result)
 		earlier := len(c.batch)
 		c.removed = append(c.removed, f.remove(&c.batch, j, e))
 		f.Store.Disown(e.result.File, c.batch[earlier:])
@@ -196,7 +185,7 @@ func (c *settlements) write(f *family, j *backlog.Job, x *wire.QueueSettlementVi
 		e.Kind, e.Uncounted = outcome.Diverged, !f.domain.Stores(wire.CapFlowJournal)
 		e.Reason = f.describeDivergence(j, string(x.Divergence.Missing), string(x.Divergence.Called), e.Reason)
 	}
-	if shortage := shortageOf(j, &e); shortage != nil {
+	if shortage := f.shortageOf(j, &e); shortage != nil {
 		c.fail(f, f.awaitRoom(j, shortage))
 		return
 	}

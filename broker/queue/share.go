@@ -164,6 +164,12 @@ func (s *Share) Check() *domain.Rejection {
 	return s.checkGroups(f, &plan)
 }
 
+// NoteRefusal precedes the reply to a commit that the store does not accept, so that a job whose handler fails because
+// of that can wait for room. It needs the lock.
+func (s *Share) NoteRefusal(from peer.Session, refusal string) {
+	s.mailbox.Family.noteFullStorage(from.Number(), refusal)
+}
+
 // Completes reports whether the share has a completion.
 func (s *Share) Completes() bool { return len(s.completions) > 0 }
 

@@ -22,9 +22,6 @@ type verdict struct {
 
 // checkRoom changes nothing. ahead requests like this one precede it.
 func (f *family) checkRoom(j *backlog.Job, k admission.Kind, n *backlog.Need, ahead int64) (v verdict) {
-	if k == admission.Done { // every limit admits it, so none is measured
-		return v
-	}
 	v.root = f.Flows.Root(j)
 	booked := f.Jobs.BookedBy(v.root.ID)
 	own := f.Flows.HeldBy(v.root).Plus(booked)
@@ -64,8 +61,12 @@ func (f *family) hasStarted(j *backlog.Job) bool {
 
 // claimRoom rejects a request for a job's step if there is no room for it. A running job then waits for room instead
 // of failing. measureStorage precedes a need that stores.
-func (f *family) claimRoom(j *backlog.Job, step string, k admission.Kind, n backlog.Need) (rejection *domain.Rejection) {
-	v := f.checkRoom(j, k, &n, 0)
+func (f *family) claimRoom(j *backlog.Job, step string, k admission.Kind, n backlog.Need) *domain.Rejection {
+	return f.applyVerdict(j, step, n, f.checkRoom(j, k, &n, 0))
+}
+
+// applyVerdict is the part of claimRoom that follows the question to the limits.
+func (f *family) applyVerdict(j *backlog.Job, step string, n backlog.Need, v verdict) (rejection *domain.Rejection) {
 	if rejection = f.rejectionOf(&v, &n); rejection != nil {
 		n.Values += len(j.Run().Bookings) // the next run books them again
 		j.Note(func(run *backlog.Run) {
@@ -130,12 +131,12 @@ func (f *family) beginStep(j *backlog.Job, name string) *domain.Rejection {
 // claimValueRoom is claimRoom for a value or a failure. It replaces the step's booking. A step's entry proves that it
 // was admitted, even if its reservation has ended since.
 func (f *family) claimValueRoom(j *backlog.Job, name string, valueBytes int) *domain.Rejection {
-	n, k := f.stepNeed(j, name), admission.Unasked
+	n := f.stepNeed(j, name)
 	n.Rows, n.Stores = int64(valueBytes), true
 	if j.Unbook(name) || f.Flows.HasCall(j.ID, name) {
-		k = admission.Done
+		return f.applyVerdict(j, name, n, verdict{}) // its work is done, so no limit is asked
 	}
-	return f.claimRoom(j, name, k, n)
+	return f.claimRoom(j, name, admission.Unasked, n)
 }
 
 // claimSignalRoom is claimValueRoom for a value that comes from outside the job's handler. A signal for which the job

@@ -12,13 +12,18 @@ const flowReserveShare = 4
 type FlowRoom struct {
 	InQuota, InShare, OnDisk int64
 	Exclusive                int64 // the part of the reserve that OnDisk includes
+	BeyondShare              int64 // by how much the family has exceeded its share of the disk; InShare leaves that out
 }
 
 // FlowRoom returns that room as Refusal(Adding) last measured it.
 func (t Tenant) FlowRoom() FlowRoom {
 	inQuota, inShare := t.measuredRoom()
 	onDisk := min(t.aboveReserve()-t.pending.Load(), plenty/2) + t.flowReserve()
-	return FlowRoom{InQuota: inQuota, InShare: min(inShare, plenty/2), OnDisk: onDisk, Exclusive: t.flowReserve()}
+	room := FlowRoom{InQuota: inQuota, InShare: min(inShare, plenty/2), OnDisk: onDisk, Exclusive: t.flowReserve()}
+	if d := t.tenants.division.Load(); d != nil && int64(t.family) < int64(len(d.beyond)) {
+		room.BeyondShare = d.beyond[t.family]
+	}
+	return room
 }
 
 // FlowReserve returns the part of a reserve that flows may use.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"log/slog"
 	"runtime"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -210,6 +211,9 @@ const (
 	textReserve = "storage full: less than storage_reserve_bytes is free"
 	textBehind  = "storage behind: free space is too low to accept more while writes are pending"
 )
+
+// IsFull reports whether the reason of a refusal is a lack of space, which waiting for the store does not end.
+func IsFull(refusal string) bool { return strings.HasPrefix(refusal, "storage full") }
 
 // exceedsRoom is false for the size of one request, so that there is always a way to remove data (ST-06).
 func (s *Store) exceedsRoom(bytes int64) bool {

@@ -258,6 +258,7 @@ func (t Tenant) diskRoom() int64 {
 // division is the free space as it was divided at one moment.
 type division struct {
 	room     []int64 // that each family may still add, by number; nil while there is plenty
+	beyond   []int64 // that each family without room has taken of the others' shares
 	measured int64   // Store.measured at that moment
 	until    int64   // tenants.written at which it is outdated
 }
@@ -301,12 +302,16 @@ func (s *Store) divide() *division {
 		pool.Add(uint32(family), bytes)
 	}
 	d.room, d.until = make([]int64, len(usage)), d.until+each/divisionsPerShare
+	d.beyond = make([]int64, len(usage))
 	for family, bytes := range usage {
 		own, others := pool.Unused(uint32(family))
 		if bytes == most {
 			others = max(others, each) // the largest family is rejected first, even if all have used their shares
 		}
 		d.room[family] = max(own, spare-others)
+		if d.room[family] == 0 {
+			d.beyond[family] = others - spare
+		}
 	}
 	return d
 }

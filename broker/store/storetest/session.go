@@ -97,6 +97,9 @@ func (r *Request) Answered() bool {
 // Done is closed when the reply has come.
 func (r *Request) Done() <-chan struct{} { return r.answered }
 
+// Text returns the message of the error response that has answered the request.
+func (r *Request) Text() string { return string(r.value) }
+
 // Wait is Result when the reply has come or the power has failed. It does not settle, so that several goroutines can use a world.
 func (r *Request) Wait(reply Decoder) wire.Code {
 	select {
@@ -181,8 +184,8 @@ func (s *Session) AnnounceParked(peer.Call)                {}
 func (s *Session) Congested() bool                         { return s.Full }
 func (s *Session) Reply(call peer.Call, value []byte) bool { return s.answer(call, 0, value) }
 
-func (s *Session) Refuse(call peer.Call, code wire.Code, _ string) bool {
-	return s.answer(call, code, nil)
+func (s *Session) Refuse(call peer.Call, code wire.Code, text string) bool {
+	return s.answer(call, code, []byte(text))
 }
 
 // Close lets the session take nothing more. The domains learn of it by End.

@@ -10,15 +10,17 @@ package admission
 
 import "github.com/fitzwire/fitz/generated/go/bounds"
 
-// Kind says whether the work behind a request is still to be done.
+// Kind is what a request wants room for. The value, result or failure of admitted Work has no Kind, because it is stored
+// without asking.
 type Kind uint8
 
 const (
 	Send     Kind = iota // a job from outside
 	FollowUp             // a job without a parent, from a client that is running a job
+	Repeated             // such a job, while that client runs one that has waited for the room to send it
 	Work                 // a step that is about to begin, children, or the delivery of a job whose result a step needs
 	Unasked              // a checkpoint or an awaited signal, whose work was done without asking
-	Done                 // a value, a result or a failure of admitted Work
+	Record               // a result in the record of a finished job, which the end of no flow frees
 )
 
 // Limit is the state of one limit, in its own unit.
@@ -43,7 +45,7 @@ const (
 	Largest      // no flow that has gone beyond the spare holds more
 )
 
-// Flow is the flow that asks. For a FollowUp it is the queue that gets the job.
+// Flow is the flow that asks. For a FollowUp it is the queue that gets the job, and for a Record the finished job.
 type Flow struct {
 	Own     int64 // what it holds, with its children and bookings
 	Started bool
@@ -54,12 +56,16 @@ type Flow struct {
 func Admit(k Kind, need int64, f Flow, l Limit) bool {
 	beyond := l.Overdraft()
 	switch {
-	case k == Done:
-		return true
 	case k == Send:
 		return l.Used+need <= l.Size
-	case k == FollowUp:
-		return f.Own+need <= l.Spare && l.Backlog()+need <= max(l.Size, l.Loaded)+l.Spare
+	case k == FollowUp && f.Own+need > l.Spare:
+		return false
+	case k == FollowUp, k == Repeated:
+		return l.Backlog()+need <= max(l.Size, l.Loaded)+l.Spare
+	case k == Record && need <= f.Own: // it takes the place of its job
+		return !l.Hard || l.Used+need <= l.Size+2*l.Spare
+	case k == Record: // the other half is left to the sends and the endings without which a backlog cannot drain
+		return l.Backlog()+need <= l.Size+l.Spare/2
 	case l.Common(need):
 		return true
 	case l.Hard && beyond+need > 2*l.Spare:

@@ -43,6 +43,13 @@ func TestAdmitGrantsExactlyTheRoomOfEachKind(t *testing.T) {
 		{"a follow-up ignores what flows hold", admission.FollowUp, fresh, soft(1700, 500), 50},
 		{"a follow-up counts from the backlog of a start", admission.FollowUp, fresh, loaded(soft(5200, 0), 5000), 50},
 
+		{"a repeated send gets the spare in any queue", admission.Repeated, admission.Flow{Own: 1000}, soft(1100, 0), 150},
+
+		{"a record gets half of the spare", admission.Record, fresh, soft(1100, 0), 25},
+		{"a record ignores what flows hold", admission.Record, fresh, soft(1600, 500), 25},
+		{"a record takes the place of its job", admission.Record, admission.Flow{Own: 40}, soft(9000, 0), 40},
+		{"a record stops at the end of the disk", admission.Record, admission.Flow{Own: 40}, hard(1490), 10},
+
 		{"all flows share the first spare", admission.Work, started(600, other), soft(1100, 900), 150},
 		{"a backlog beyond the limit counts only up to it", admission.Work, started(100, other), soft(9000, 100), 150},
 		{"a new flow gets a whole spare while the first one lasts", admission.Work, fresh, soft(1249, 900), 250},
@@ -66,9 +73,6 @@ func TestAdmitGrantsExactlyTheRoomOfEachKind(t *testing.T) {
 		}
 		if admission.Admit(c.kind, c.most+1, c.flow, c.limit) {
 			t.Errorf("%s: %d is admitted", c.name, c.most+1)
-		}
-		if !admission.Admit(admission.Done, 1<<40, c.flow, c.limit) {
-			t.Errorf("%s: finished work is rejected", c.name)
 		}
 	}
 }

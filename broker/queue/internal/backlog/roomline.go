@@ -23,9 +23,14 @@ type Need struct {
 // Shortage is a need for which there was no room.
 type Shortage struct {
 	Need
-	Step  string // empty for a delivery
+	Step  string // empty for a delivery and for a send without a parent
 	Limit string // its name, or empty if the store takes no writes
 	Cause string // the text of the rejection
+
+	// Send means that the job's handler has sent a job without a parent. The need is empty if the store has rejected that.
+	Send bool
+	// NotBefore keeps such a job from spinning, because its next run may need more room than the rejected send did.
+	NotBefore clock.Instant
 }
 
 // RoomLine is a wait queue for room. Its jobs have so much in common that room for the first is room for any, so that
@@ -45,6 +50,7 @@ type roomKey struct {
 	values  int
 	started bool
 	stores  bool
+	sendAt  string // the limit that has rejected a send without a parent
 }
 
 // roomPlace is where a job waits for room, and for how much.
@@ -67,7 +73,10 @@ func (b *Backlog) WaitForRoom(j *Job, d *rows.Details, s *Shortage, started bool
 	if b.room == nil {
 		b.room = &roomLines{byKey: map[roomKey]*RoomLine{}, byJob: map[*Job]roomPlace{}}
 	}
-	key := roomKey{j.Queue, s.Path, flow, bits.Len64(uint64(s.In(admission.Stored))), s.Values, started, s.Stores}
+	key := roomKey{j.Queue, s.Path, flow, bits.Len64(uint64(s.In(admission.Stored))), s.Values, started, s.Stores, ""}
+	if s.Send {
+		key.sendAt = s.Limit
+	}
 	l := b.room.byKey[key]
 	if l == nil {
 		l = &RoomLine{key: key}
@@ -145,9 +154,15 @@ func (b *Backlog) trackRoom(j *Job, to State) {
 
 // NoteDelivery follows the admission of a job's delivery. A job that has waited for no more than that stops retrying.
 func (b *Backlog) NoteDelivery(j *Job) {
-	if b.room != nil && b.room.byJob[j].line != nil && b.room.byJob[j].Step == "" {
+	if b.room != nil && b.room.byJob[j].line != nil && b.room.byJob[j].Step == "" && !j.RetriesSend() {
 		b.LeaveRoomLine(j)
 	}
+}
+
+// RetriesSend reports whether a job that is being delivered has waited for the room of its handler's send.
+func (j *Job) RetriesSend() bool {
+	room := j.Queue.backlog.room
+	return room != nil && room.byJob[j].line != nil && room.byJob[j].Send
 }
 
 // LeaveRoomLine forgets that a job waits for room or is retrying, if it does.

@@ -17,6 +17,9 @@ type Run struct {
 	InScope  bool   // the handler has opened the scope
 	Unfit    string // why the handler cannot continue the flow, so that the job goes to another one
 
+	RepeatsSend       bool   // the job has waited because its handler's send without a parent got no room
+	EarlierRejections uint64 // how many such sends of its holder were rejected before this reservation
+
 	Occurrence uint64 // the id of the successor that a schedule has sent, or 0
 
 	Interrupted bool   // its graceful cancel was requested during this reservation

@@ -34,12 +34,14 @@ func (f *Family) ExplainToOperator(s *backlog.Shortage) string {
 // explain begins with the text of the rejection, because clients rely on the limit's name coming first.
 func (f *Family) explain(s *backlog.Shortage, name func(*backlog.Queue) string) string {
 	text, finish := s.Cause+". ", "let other jobs end or cancel them"
-	if root, bytes := f.Flows.Largest(); root != nil {
+	if s.Send {
+		text += "A handler has failed because of that, and runs again when there is room. "
+	} else if root, bytes := f.Flows.Largest(); root != nil {
 		text += fmt.Sprintf("The flow of job %d in %s holds most in this tenant (%d bytes). ", root.ID, name(root.Queue), bytes)
 		finish = "let that flow end or cancel it"
 	}
 	booked := f.Jobs.Totals().Booked.In(admission.Stored)
-	if s.Stores && 2*booked > f.Flows.Held().In(admission.Stored) {
+	if s.Stores && !s.Send && 2*booked > f.Flows.Held().In(admission.Stored) {
 		text += fmt.Sprintf("Running jobs have booked %d bytes for their values, and free what those do not need. ", booked)
 		finish = "wait for those jobs, " + finish
 	}
