@@ -1657,7 +1657,7 @@ types:
       - {name: dead, type: u64, doc: "Dead letters."}
       - {name: blocked, type: u64, optional: true, doc: "Messages that wait for another with their group or unique key, or for a step."}
       - {name: suspended, type: suspended_jobs, optional: true, doc: "Those of the blocked messages that wait for a step."}
-      - {name: waiting_for_room, type: u64, optional: true, doc: "Those of the delayed messages that wait for room for a step or a result."}
+      - {name: waiting_for_room, type: u64, optional: true, doc: "Those of the delayed messages that wait for room for a step, a result or a send."}
       - {name: diverged, type: u64, optional: true, doc: "Jobs whose last run has diverged from their flow's journal."}
       - {name: paused, type: u64, optional: true, doc: "Queues that are paused."}
       - {name: parked, type: u64, doc: "RESERVE requests that wait."}

@@ -136,7 +136,7 @@ metrics:
     - {name: fitz_queue_diverged_jobs, type: gauge, doc: "Jobs whose last run has diverged from their flow's journal."}
     - {name: fitz_queue_index_bytes, type: gauge, doc: "What the indexes of all tenants count for queue_index_total_bytes_max."}
     - {name: fitz_queue_index_limit_bytes, type: gauge, doc: "The value of queue_index_total_bytes_max, in a cluster the least of its nodes, or 0 without a limit."}
-    - {name: fitz_queue_waiting_for_room, type: gauge, doc: "Delayed jobs that wait until there is room for a step or a result."}
+    - {name: fitz_queue_waiting_for_room, type: gauge, doc: "Delayed jobs that wait until there is room for a step, a result or a send."}
     - {name: fitz_queue_room_wait_info, type: gauge, labels: [family, limit, flow], doc: "1 for each tenant while its jobs wait for room, with the limit for which they have waited longest, and the ID of the first job of the flow that holds most, if there is one."}
     - {name: fitz_queue_duplicates_total, type: counter, doc: "Requests that stored nothing because their idempotency key and sequence were already used."}
     - {name: fitz_queue_unique_total, type: counter, labels: [outcome], doc: "Jobs that gave way to another with their unique key, by outcome duplicate (not stored) or replaced (cancelled)."}

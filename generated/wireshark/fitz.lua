@@ -1928,7 +1928,7 @@ layouts["queue.info.reply"] = {
   {name = "suspended", kind = "number", size = 8, presence = "tail_flag",
     doc = "How many of the blocked jobs wait for a step, if any."},
   {name = "waiting_for_room", kind = "number", size = 8, presence = "tail_flag",
-    doc = "How many of the delayed jobs wait until there is room for their next step, if any."},
+    doc = "How many of the delayed jobs wait until there is room for their next step or send, if any."},
   {name = "room_cause", kind = "string", presence = "tail_flag",
     doc = "The limit for which they have waited longest."},
   {name = "group_burst", kind = "number", size = 4, presence = "tail_flag",

@@ -1130,7 +1130,7 @@ type QueueStatus struct {
 	Blocked uint64 `json:"blocked,omitempty"`
 	// Those of the blocked messages that wait for a step.
 	Suspended SuspendedJobs `json:"suspended,omitempty,omitzero"`
-	// Those of the delayed messages that wait for room for a step or a result.
+	// Those of the delayed messages that wait for room for a step, a result or a send.
 	WaitingForRoom uint64 `json:"waiting_for_room,omitempty"`
 	// Jobs whose last run has diverged from their flow's journal.
 	Diverged uint64 `json:"diverged,omitempty"`

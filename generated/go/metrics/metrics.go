@@ -490,7 +490,8 @@ type Queue struct {
 	// IndexLimitBytes is fitz_queue_index_limit_bytes: the value of queue_index_total_bytes_max, in a cluster the least of
 	// its nodes, or 0 without a limit.
 	IndexLimitBytes prometheus.Gauge
-	// WaitingForRoom is fitz_queue_waiting_for_room: delayed jobs that wait until there is room for a step or a result.
+	// WaitingForRoom is fitz_queue_waiting_for_room: delayed jobs that wait until there is room for a step, a result or a
+	// send.
 	WaitingForRoom prometheus.Gauge
 	// RoomWaitInfo is fitz_queue_room_wait_info: 1 for each tenant while its jobs wait for room, with the limit for which
 	// they have waited longest, and the ID of the first job of the flow that holds most, if there is one; labels: family,
@@ -588,7 +589,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		DivergedJobs:            factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_diverged_jobs", Help: "Jobs whose last run has diverged from their flow's journal."}),
 		IndexBytes:              factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_index_bytes", Help: "What the indexes of all tenants count for queue_index_total_bytes_max."}),
 		IndexLimitBytes:         factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_index_limit_bytes", Help: "The value of queue_index_total_bytes_max, in a cluster the least of its nodes, or 0 without a limit."}),
-		WaitingForRoom:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_waiting_for_room", Help: "Delayed jobs that wait until there is room for a step or a result."}),
+		WaitingForRoom:          factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_waiting_for_room", Help: "Delayed jobs that wait until there is room for a step, a result or a send."}),
 		RoomWaitInfo:            factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_room_wait_info", Help: "1 for each tenant while its jobs wait for room, with the limit for which they have waited longest, and the ID of the first job of the flow that holds most, if there is one."}, []string{"family", "limit", "flow"}),
 		DuplicatesTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_duplicates_total", Help: "Requests that stored nothing because their idempotency key and sequence were already used."}),
 		UniqueTotal:             factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_unique_total", Help: "Jobs that gave way to another with their unique key, by outcome duplicate (not stored) or replaced (cancelled)."}, []string{"outcome"}),

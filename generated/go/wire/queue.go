@@ -8416,7 +8416,7 @@ type QueueInfoReply struct {
 	// How many of the blocked jobs wait for a step, if any; on the wire only with HasSuspended.
 	Suspended    uint64
 	HasSuspended bool
-	// How many of the delayed jobs wait until there is room for their next step, if any; on the wire only with
+	// How many of the delayed jobs wait until there is room for their next step or send, if any; on the wire only with
 	// HasWaitingForRoom.
 	WaitingForRoom    uint64
 	HasWaitingForRoom bool

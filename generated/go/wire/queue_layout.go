@@ -3384,7 +3384,7 @@ var layoutQueueInfoReply = codec.Layout{
 			Name:     "waiting_for_room",
 			Field:    &fieldQueueInfoReply_WaitingForRoom,
 			Type:     codec.TypeU64,
-			Doc:      "How many of the delayed jobs wait until there is room for their next step, if any.",
+			Doc:      "How many of the delayed jobs wait until there is room for their next step or send, if any.",
 			Presence: codec.TailFlagged,
 		},
 		{

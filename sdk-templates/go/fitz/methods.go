@@ -538,7 +538,8 @@ type QueueInfo struct {
 	EndingGapCause *string
 	// How many of the blocked jobs wait for a step, if any. The broker may leave it unset.
 	Suspended *uint64
-	// How many of the delayed jobs wait until there is room for their next step, if any. The broker may leave it unset.
+	// How many of the delayed jobs wait until there is room for their next step or send, if any. The broker may leave
+	// it unset.
 	WaitingForRoom *uint64
 	// The limit for which they have waited longest. The broker may leave it unset.
 	RoomCause *string

@@ -779,8 +779,8 @@ pub struct QueueInfo {
     pub ending_gap_cause: Option<String>,
     /// How many of the blocked jobs wait for a step, if any. The broker may leave it unset.
     pub suspended: Option<u64>,
-    /// How many of the delayed jobs wait until there is room for their next step, if any. The broker may leave it
-    /// unset.
+    /// How many of the delayed jobs wait until there is room for their next step or send, if any. The broker may leave
+    /// it unset.
     pub waiting_for_room: Option<u64>,
     /// The limit for which they have waited longest. The broker may leave it unset.
     pub room_cause: Option<String>,

@@ -3616,7 +3616,7 @@ pub struct QueueInfoReply {
     pub ending_gap_cause: Option<String>,
     /// How many of the blocked jobs wait for a step, if any.
     pub suspended: Option<u64>,
-    /// How many of the delayed jobs wait until there is room for their next step, if any.
+    /// How many of the delayed jobs wait until there is room for their next step or send, if any.
     pub waiting_for_room: Option<u64>,
     /// The limit for which they have waited longest; at most queue_reason_bytes_max bytes.
     pub room_cause: Option<String>,

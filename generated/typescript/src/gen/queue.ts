@@ -3235,7 +3235,7 @@ export interface QueueInfoReply {
   readonly endingGapCause?: string | undefined;
   /** How many of the blocked jobs wait for a step, if any. */
   readonly suspended?: bigint | undefined;
-  /** How many of the delayed jobs wait until there is room for their next step, if any. */
+  /** How many of the delayed jobs wait until there is room for their next step or send, if any. */
   readonly waitingForRoom?: bigint | undefined;
   /** The limit for which they have waited longest; at most queue_reason_bytes_max bytes. */
   readonly roomCause?: string | undefined;

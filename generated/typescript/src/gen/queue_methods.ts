@@ -590,7 +590,8 @@ export interface QueueInfo {
   /** How many of the blocked jobs wait for a step, if any. The broker may leave it unset. */
   readonly suspended: bigint | undefined;
   /**
-   * How many of the delayed jobs wait until there is room for their next step, if any. The broker may leave it unset.
+   * How many of the delayed jobs wait until there is room for their next step or send, if any. The broker may leave it
+   * unset.
    */
   readonly waitingForRoom: bigint | undefined;
   /** The limit for which they have waited longest. The broker may leave it unset. */

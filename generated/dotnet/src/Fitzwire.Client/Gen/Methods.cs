@@ -429,8 +429,8 @@ public sealed record QueueInfo
     public ulong? Suspended { get; init; }
 
     /// <summary>
-    /// How many of the delayed jobs wait until there is room for their next step, if any. The broker may leave it
-    /// unset.
+    /// How many of the delayed jobs wait until there is room for their next step or send, if any. The broker may leave
+    /// it unset.
     /// </summary>
     public ulong? WaitingForRoom { get; init; }
 

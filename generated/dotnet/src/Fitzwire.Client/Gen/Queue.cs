@@ -4417,7 +4417,7 @@ internal sealed record QueueInfoReply
     /// <summary>How many of the blocked jobs wait for a step, if any.</summary>
     public ulong? Suspended { get; init; }
 
-    /// <summary>How many of the delayed jobs wait until there is room for their next step, if any.</summary>
+    /// <summary>How many of the delayed jobs wait until there is room for their next step or send, if any.</summary>
     public ulong? WaitingForRoom { get; init; }
 
     /// <summary>The limit for which they have waited longest; at most queue_reason_bytes_max bytes.</summary>

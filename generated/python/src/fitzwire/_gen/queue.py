@@ -3535,7 +3535,7 @@ class QueueInfoReply:
     suspended: int | None = None
     """How many of the blocked jobs wait for a step, if any."""
     waiting_for_room: int | None = None
-    """How many of the delayed jobs wait until there is room for their next step, if any."""
+    """How many of the delayed jobs wait until there is room for their next step or send, if any."""
     room_cause: str | None = None
     """The limit for which they have waited longest; at most queue_reason_bytes_max bytes."""
     group_burst: int | None = None

@@ -673,7 +673,9 @@ class QueueInfo:
     suspended: int | None
     """How many of the blocked jobs wait for a step, if any. The broker may leave it unset."""
     waiting_for_room: int | None
-    """How many of the delayed jobs wait until there is room for their next step, if any. The broker may leave it unset."""
+    """How many of the delayed jobs wait until there is room for their next step or send, if any. The broker may leave
+    it unset.
+    """
     room_cause: str | None
     """The limit for which they have waited longest. The broker may leave it unset."""
     group_burst: int | None
