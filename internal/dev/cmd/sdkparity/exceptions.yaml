@@ -78,11 +78,11 @@
 - why: A Rust flow's waits return no error, so a cancel drops the code inside cancellable.
   only: {rust: [flow.cancellable]}
 
-- why: Rust and .NET have no hooks, and report a step as a span. Go's adapter for OpenTelemetry is a module of its own, which
-    needs the queues of received jobs.
+- why: Rust and .NET have no hooks, and report a step as a span. The adapters for OpenTelemetry of Go and TypeScript use
+    only public names, and need the queues of received jobs.
   only:
     go typescript python: [step_info, step_info.message_id, step_info.route, step_info.step, step_info.try]
-    go: [operation_info.received_routes]
+    go typescript: [operation_info.received_routes]
 
 - why: TypeScript and Python take the type of a flow's value as an option. In TypeScript a timeout is one too, and a type
     describes what JSON makes of a value.
