@@ -6206,9 +6206,9 @@
   edits:
   - file: broker/queue/internal/flow/restart.go
     find: |-
-      case marks[s.Name] == rows.Untaken && !(s.exact && slices.Contains(waits, endedWait.of(s.Name))):
+      case marks[s.Name] == rows.Untaken && !(s.exact && x.remembers(id, listedInAny.of(s.Name))):
     put: |-
-      case marks[s.Name] == rows.Untaken && !(s.exact && slices.Contains(waits, endedWait.of(s.Name))) && !fault("flow.restart-loses-signals"):
+      case marks[s.Name] == rows.Untaken && !(s.exact && x.remembers(id, listedInAny.of(s.Name))) && !fault("flow.restart-loses-signals"):
 
 - id: flow.clock-stands-still
   side: broker

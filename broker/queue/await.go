@@ -136,7 +136,7 @@ func (f *family) await(
 		reply = domain.Encode(doneReply(false, rows.Value{Inline: []byte(step.Winner().Name)}))
 		changes.steps = append(changes.steps, f.Flows.Decide(&changes.batch, step))
 	case step.NeedsClosing(now):
-		changes.closeWait(f, step)
+		changes.steps = append(changes.steps, f.Flows.Close(&changes.batch, step))
 		reply = domain.Encode(doneReply(timedOut, rows.Value{}))
 	default:
 		f.submitNotes(changes.batch)
@@ -164,12 +164,6 @@ func doneReply(timedOut bool, value rows.Value) *wire.QueueAwaitStepReply {
 	reply := &wire.QueueAwaitStepReply{State: wire.QueueAwaitStateDone}
 	reply.Value, reply.ValueFile, reply.HasValueFile = value.Wire()
 	return reply
-}
-
-// closeWait adds the closing of a step that is done without a value.
-func (c *settlements) closeWait(f *family, step *flow.Step) {
-	f.Flows.NoteTimeout(f.forMarks(&c.batch), step)
-	c.steps = append(c.steps, f.Flows.Close(&c.batch, step))
 }
 
 // expect returns the awaited step. It adds its row if that is new, or is not done and gets its first deadline.

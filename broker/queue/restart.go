@@ -65,7 +65,7 @@ func (c *settlements) restart(f *family, j *backlog.Job, body []byte) (release f
 		c.fail(f, f.attempts.decide(j, outcome.Event{Kind: outcome.Snoozed}))
 		return release, nil
 	}
-	if f.Flows.CancelEndsRestart(j) {
+	if f.Flows.Node(j.ID).HasCancelledStep() { // the next generation would get the cancel again
 		c.removed = append(c.removed, f.remove(&c.batch, j, cleanedUp))
 		return release, nil
 	}

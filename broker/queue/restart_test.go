@@ -83,23 +83,20 @@ func TestRestartKeepsTheCancelRequest(t *testing.T) {
 
 //
 func TestRestartDoesNotEscapeACancel(t *testing.T) {
-	for _, gotCancel := range []bool{true, false} {
-		w, s, d := startJournal(t, nil)
-		s.keepRecords()
+	w, s, d := startJournal(t, nil)
+	s.keepRecords()
+	s.callShielded(d, "charge")
+	s.cancelGracefully(d.MessageID)
+	for range 3 { // the request waits for a call that can start the clean-up
+		d = s.runAs(d, "next")
+		s.journal(d)
 		s.callShielded(d, "charge")
-		s.cancelGracefully(d.MessageID)
-		if gotCancel {
-			equal(t, s.actOnCancel(d, "notify"), 0)
-		} else {
-			equal(t, s.beginAgain(d, "next", 1).Result(nil), 0)
-			s = s.restart().w.journaler()
-			d = s.nextInScope()
-			s.callShielded(d, "charge")
-		}
-		equal(t, s.beginAgain(d, "never", 0).Result(nil), 0)
-		w.statesFrom(d.MessageID, "cancelled")
-		s.restart().hasNoSteps()
 	}
+	equal(t, s.tryCall(d, "notify", following("")), wire.CodeQueueJobCancelled)
+	equal(t, s.actOnCancel(d, "notify"), 0)
+	equal(t, s.beginAgain(d, "never", 0).Result(nil), 0)
+	w.statesFrom(d.MessageID, "cancelled")
+	s.restart().hasNoSteps()
 }
 
 //
@@ -193,10 +190,15 @@ func TestLateAnswerIsRejectedAfterFirstAndAfterARestart(t *testing.T) {
 	answers("yes", wire.CodeQueueWaitEnded)
 	s.first(d, "first:later", "suspended", "later", "yes")
 	answers("yes", 0)
+	answers("later", wire.CodeQueueWaitEnded)
 	d = s.nextInScope()
 	s.first(d, "first:later", "done yes", "later", "yes")
 	s.await(d, "yes", untimed, "done yes")
-	answers("later", 0) // the flow may still wait for it
+	answers("later", wire.CodeQueueWaitEnded)
+	answers("early", 0)
+	answers("loser", 0)
+	s.first(d, "first:early", "done early", "early", "loser")
+	s.await(d, "early", untimed, "done yes")
 
 	d = s.runAs(s.runAs(d, "idle"), "next")
 	s.hasSteps(id, "")

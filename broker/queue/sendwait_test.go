@@ -96,6 +96,34 @@ func TestJobsThatSendToTheirOwnFullQueueAllEnd(t *testing.T) {
 }
 
 //
+func TestJobsWhoseBatchesExceedTheSpareOfTheirOwnQueueAllEnd(t *testing.T) {
+	w := inMemory(t, depthOf4)
+	s := w.stepper()
+	for range 4 {
+		s.send(singleAttempt("page"))
+	}
+	leaves := batchOf("", 0, plain("leaf", "leaf", "leaf")...)
+	completed := 0
+	for range 20 {
+		var taken wire.QueueTakeReply
+		equal(t, s.Call(wire.TypeQueueTake, taking(9, 0), &taken), 0)
+		equal(t, len(taken.Deliveries) <= 2*4, true)
+		for _, d := range taken.Deliveries {
+			if string(d.Body) == "page" {
+				if sent := s.request(wire.TypeQueueEnqueueBatch, leaves); sent.Result(nil) != 0 {
+					s.settle(outcome(d, again, sent.Text()))
+					continue
+				}
+			}
+			s.settle(outcome(d, complete, ""))
+			completed++
+		}
+		w.Advance(sendPause + time.Second)
+	}
+	equal(t, completed, 4+4*3)
+}
+
+//
 func TestJobWaitsForTheQueueThatHasRejectedItsOwnSend(t *testing.T) {
 	w := inMemory(t, nil)
 	s := w.stepper()

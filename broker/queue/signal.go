@@ -77,7 +77,7 @@ func (f *family) whyTooLate(j *backlog.Job, name string, exact bool, now clock.I
 	case !exact:
 		return ""
 	case step == nil && f.Flows.WaitHasEnded(j.ID, name, now):
-		return "has timed out, or has ended before the flow restarted"
+		return "has ended: it has timed out, another name has won, or the flow has restarted"
 	case step == nil:
 		return ""
 	}

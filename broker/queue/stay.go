@@ -259,7 +259,7 @@ func (st *stay) replyOnceDurable(step *flow.Step, timedOut bool) {
 	f, j := st.all.family, st.job
 	changes := &settlements{}
 	if step.NeedsClosing(f.Clock.Now()) {
-		changes.closeWait(f, step)
+		changes.steps = append(changes.steps, f.Flows.Close(&changes.batch, step))
 	}
 	if st.keepMs > 0 {
 		j.Keep(&changes.batch, st.keepMs)

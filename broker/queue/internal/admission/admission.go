@@ -60,6 +60,8 @@ func Admit(k Kind, need int64, f Flow, l Limit) bool {
 		return l.Used+need <= l.Size
 	case k == FollowUp && f.Own+need > l.Spare:
 		return false
+	case k == Repeated && l.Backlog() <= l.Size && need <= l.Size: // a batch beyond the spare would wait for its own job
+		return true
 	case k == FollowUp, k == Repeated:
 		return l.Backlog()+need <= max(l.Size, l.Loaded)+l.Spare
 	case k == Record && need <= f.Own: // it takes the place of its job

@@ -22,11 +22,11 @@ func (x *Index) HasBegun(j *backlog.Job) bool {
 
 // CancelPending reports whether the job has a graceful cancel that has not ended any of its steps yet.
 func (x *Index) CancelPending(j *backlog.Job) bool {
-	return j.CancelRequested() && !j.Erased() && !x.nodes[j.ID].hasCancelledStep()
+	return j.CancelRequested() && !j.Erased() && !x.nodes[j.ID].HasCancelledStep()
 }
 
-// hasCancelledStep reports whether a graceful cancel has ended one of the job's steps. n may be nil.
-func (n *Node) hasCancelledStep() bool {
+// HasCancelledStep reports whether a graceful cancel has ended one of the job's steps. n may be nil.
+func (n *Node) HasCancelledStep() bool {
 	if n == nil {
 		return false
 	}
@@ -36,12 +36,6 @@ func (n *Node) hasCancelledStep() bool {
 		}
 	}
 	return slices.ContainsFunc(n.steps, func(s *Step) bool { return s.Cancelled })
-}
-
-// CancelEndsRestart reports whether a job must end instead of restarting: its handler has got the cancel, or a whole
-// generation has made no call that could get it.
-func (x *Index) CancelEndsRestart(j *backlog.Job) bool {
-	return j.CancelRequested() && (!x.CancelPending(j) || x.remembers(j.ID, earlierCancel.of()))
 }
 
 // Shield makes a graceful cancel spare a step's wait and its children.

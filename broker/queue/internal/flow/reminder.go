@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/broker/queue/internal/backlog"
 	"github.com/fitzwire/fitz/broker/queue/internal/rows"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // A reminder is a fact about a job that no step's row holds. It is stored as a mark in the journal whose name is its
@@ -20,12 +21,11 @@ type reminder string
 type reminderKind string
 
 const (
-	signalKey     reminderKind = "\x00k" // an earlier generation has taken a signal with this name and key
-	endedWait     reminderKind = "\x00w" // a wait for this step has ended, and left no row of it
-	listedInAny   reminderKind = "\x00a" // a wait for one of several steps has named this one
-	earlierSend   reminderKind = "\x00s" // the previous generation has called this step, and stored no value
-	earlierCancel reminderKind = "\x00c" // the previous generation had the cancel request too
-	shieldedStep  reminderKind = "\x00p" // a graceful cancel spares this step
+	signalKey    reminderKind = "\x00k" // an earlier generation has taken a signal with this name and key
+	endedWait    reminderKind = "\x00w" // an earlier generation has waited for this step
+	listedInAny  reminderKind = "\x00a" // a wait for one of several steps has named this one
+	earlierSend  reminderKind = "\x00s" // the previous generation has called this step, and stored no value
+	shieldedStep reminderKind = "\x00p" // a graceful cancel spares this step
 )
 
 func (k reminderKind) of(parts ...string) reminder {
@@ -48,11 +48,14 @@ func (x *Index) addReminder(batch *store.Batch, j *backlog.Job, r reminder) {
 	x.addNote(batch, j, rows.Note{Kind: rows.Taken, Step: []byte(r)})
 }
 
-// reminders returns the job's reminders of one kind as those of another, oldest first.
-func (x *Index) reminders(id uint64, kind, as reminderKind) (all []reminder) {
+// as returns the reminder of another kind about the same name.
+func (r reminder) as(kind reminderKind) reminder { return reminder(kind) + r[len(kind):] }
+
+// reminders returns the job's reminders of one kind, oldest first.
+func (x *Index) reminders(id uint64, kind reminderKind) (all []reminder) {
 	for n := range x.journals[id].notes {
-		if digest, found := bytes.CutPrefix(n.Step, []byte(kind)); found && n.Kind == rows.Taken {
-			all = append(all, reminder(string(as)+string(digest)))
+		if n.Kind == rows.Taken && bytes.HasPrefix(n.Step, []byte(kind)) {
+			all = append(all, reminder(n.Step))
 		}
 	}
 	return all
@@ -60,7 +63,7 @@ func (x *Index) reminders(id uint64, kind, as reminderKind) (all []reminder) {
 
 // withEarlier puts the job's newest reminders of a kind before some new ones, as long as all are at most limit.
 func (x *Index) withEarlier(id uint64, kind reminderKind, added []reminder, limit int) []reminder {
-	earlier := slices.DeleteFunc(x.reminders(id, kind, kind), func(r reminder) bool { return slices.Contains(added, r) })
+	earlier := slices.DeleteFunc(x.reminders(id, kind), func(r reminder) bool { return slices.Contains(added, r) })
 	surplus := min(max(len(earlier)+len(added)-limit, 0), len(earlier))
 	return append(earlier[surplus:], added...)
 }
@@ -72,22 +75,16 @@ func (x *Index) NoteAny(batch *store.Batch, j *backlog.Job, names []string) {
 	}
 }
 
-// NoteTimeout precedes the closing of a step. If that has waited in vain for one of several, it remembers their names.
-func (x *Index) NoteTimeout(batch *store.Batch, s *Step) {
-	for _, name := range s.Links().Any {
-		x.remind(batch, s.Owner.Job, endedWait.of(name))
-	}
-}
-
-// WaitHasEnded reports whether the job has waited in vain for a step that it does not have, or before a restart.
+// WaitHasEnded reports whether a job has stopped waiting for a step that it does not have: as one of several, or
+// before a restart.
 func (x *Index) WaitHasEnded(id uint64, name string, now clock.Instant) bool {
 	if n := x.nodes[id]; n != nil {
 		for _, s := range slices.Backward(n.steps) { // a packed step waits for no others
 			if slices.Contains(s.Links().Any, name) {
-				_, timedOut := s.State(now)
-				return timedOut
+				state, _ := s.State(now)
+				return state == wire.QueueStepStateDone
 			}
 		}
 	}
-	return x.remembers(id, endedWait.of(name))
+	return x.remembers(id, listedInAny.of(name)) || x.remembers(id, endedWait.of(name))
 }

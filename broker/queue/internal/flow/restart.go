@@ -33,8 +33,10 @@ func (x *Index) Carryover(id uint64, limit int) (l Carryover) {
 		return l
 	}
 	marks, steps := x.Marks(id), x.nodes[id].Steps()
-	var keys []reminder
-	waits := x.reminders(id, listedInAny, endedWait)
+	var keys, waits []reminder
+	for _, listed := range x.reminders(id, listedInAny) {
+		waits = append(waits, listed.as(endedWait))
+	}
 	for _, s := range steps {
 		if !s.HasJobs() && (s.DeadlineMs != 0 || s.signal && marks[s.Name] == rows.Taken) {
 			waits = append(waits, endedWait.of(s.Name))
@@ -43,7 +45,7 @@ func (x *Index) Carryover(id uint64, limit int) (l Carryover) {
 	for _, s := range steps {
 		switch key := s.Links().Key; {
 		case !s.signal:
-		case marks[s.Name] == rows.Untaken && !(s.exact && slices.Contains(waits, endedWait.of(s.Name))):
+		case marks[s.Name] == rows.Untaken && !(s.exact && x.remembers(id, listedInAny.of(s.Name))):
 			value, unsynced := x.unsyncedSignals[s]
 			l.Signals = append(l.Signals, LeftSignal{Signal{Value: value, Key: key, Exact: s.exact}, s, !unsynced})
 		case key != "" && s.exact:
@@ -98,9 +100,6 @@ func (x *Index) Restart(batch *store.Batch, j *backlog.Job, size uint16, l Carry
 		if s := n.Step(string(note.Step)); note.Kind == rows.Call && !(s != nil && s.HasValue) {
 			l.reminders = append(l.reminders, earlierSend.of(string(note.Step)))
 		}
-	}
-	if j.CancelRequested() {
-		l.reminders = append(l.reminders, earlierCancel.of())
 	}
 	x.hold(n, childAmount(j).Times(-1))
 	j.Restart(size)
